@@ -19,6 +19,7 @@ final class AppArchitectureTest {
             "lease",
             "rollout.service",
             "condition",
+            "tunnel",
             "metrics",
             "acme",
             "health",
@@ -42,7 +43,7 @@ final class AppArchitectureTest {
 
     @Test
     void onlyTheAdminAddressAndTheHandoverUseNettyAndNobodyUsesJGroups() {
-        PACKAGES.checkUsers("io.netty..", "admin", "handover");
+        PACKAGES.checkUsers("io.netty..", "admin", "tunnel", "handover");
         PACKAGES.checkUsers("org.jgroups..");
     }
 }

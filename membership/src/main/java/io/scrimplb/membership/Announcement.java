@@ -11,15 +11,22 @@ import org.jspecify.annotations.Nullable;
  * @param applications with unique names
  * @param leaving whether the backend is about to leave the cluster. Its applications may continue without it. Load
  *     balancers of older versions ignore this
+ * @param tunnel how load balancers reach the applications. Those of older versions connect to them
  */
 public record Announcement(
-        long revision, @Nullable String advertiseAddress, List<Application> applications, boolean leaving) {
+        long revision, @Nullable String advertiseAddress, List<Application> applications, boolean leaving, TunnelMode tunnel) {
     /** A backend without applications. */
     public static final Announcement NONE = new Announcement(0, null, List.of());
 
     /** For a backend that stays in the cluster. */
     public Announcement(long revision, @Nullable String advertiseAddress, List<Application> applications) {
         this(revision, advertiseAddress, applications, false);
+    }
+
+    /** For a backend without a tunnel. */
+    public Announcement(
+            long revision, @Nullable String advertiseAddress, List<Application> applications, boolean leaving) {
+        this(revision, advertiseAddress, applications, leaving, TunnelMode.OFF);
     }
 
     public Announcement {

@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import java.util.Optional;
 import java.util.List;
 import java.util.concurrent.Executor;
 
@@ -56,6 +57,11 @@ public interface Membership extends Notes, AutoCloseable {
      * @throws IllegalStateException on a backend
      */
     void progress(String backendId, DrainProgress progress);
+
+    /** Empty in a cluster without a secret, where nobody can prove whose tunnel it is. */
+    default Optional<TunnelPort> tunnels() {
+        return Optional.empty();
+    }
 
     /** The threads that this member needs to stay in the cluster, so that a watchdog can check them. */
     default List<Executor> threads() {

@@ -15,7 +15,7 @@ final class MembershipArchitectureTest {
 
     @Test
     void onlyTransportUsesNettyAndOnlyTransportAndJGroupsUseJGroups() {
-        PACKAGES.checkUsers("io.netty..", "transport");
+        PACKAGES.checkUsers("io.netty..", "", "transport");
         PACKAGES.checkUsers("org.jgroups..", "transport", "jgroups");
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.transport.Dial;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -22,7 +23,7 @@ record EndpointProbes(EventLoops loops, ProxyContext context) {
                 answer.accept(true);
             }
         };
-        loops.connect(loops.loops().get(0), endpoint, timeout, null, closing, cause -> {
+        loops.dialer().connect(loops.loops().get(0), new Dial(endpoint, timeout, null), closing, cause -> {
             if (ConnectFailures.isSilent(cause)) {
                 context.giveUp(Endpoint.label(endpoint), System.nanoTime());
             }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.tunnel.TunnelHub;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.explain.Explainer;
 import io.scrimplb.proxy.explain.Explanation;
@@ -63,6 +64,7 @@ public final class ProxyServer implements AutoCloseable {
     private final EndpointProbes probes;
     private final HealthChecks checks;
     private final MemberReports members;
+    private final TunnelHub tunnels = new TunnelHub();
     private final Map<String, ListenerCounters> listenerCounters = new ConcurrentHashMap<>();
     private final AtomicReference<Snapshot> current;
     private volatile CompiledSpec compiled;
@@ -72,6 +74,7 @@ public final class ProxyServer implements AutoCloseable {
 
     private ProxyServer(ProxyOptions options) {
         loops = EventLoops.start(options.socketApis(), options.eventLoops());
+        loops.dialer().use(tunnels);
         tls = new TlsContextFactory(options.tlsLibraries());
         compiled = CompiledSpec.empty(options.eventLoops(), tls, options.tokens(), options.filters());
         current = new AtomicReference<>(compiled.snapshot(Map.of(), TrustedNetworks.NONE, Map.of()));
@@ -234,6 +237,11 @@ public final class ProxyServer implements AutoCloseable {
         return members;
     }
 
+    /** The tunnels through which backends are reached. */
+    public TunnelHub tunnels() {
+        return tunnels;
+    }
+
     /** The counters, for example for metrics. */
     public TrafficCounters traffic() {
         return new Traffic();
@@ -360,6 +368,7 @@ public final class ProxyServer implements AutoCloseable {
             loop.executor().execute(() -> loop.forEachSwept(Swept::abort));
         }
         awaitIdle(System.nanoTime() + ABORT_NANOS);
+        tunnels.close();
         loops.close();
         compiled.tls().release();
     }

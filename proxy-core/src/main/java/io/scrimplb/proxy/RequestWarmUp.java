@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.transport.Dial;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -117,7 +118,7 @@ public final class RequestWarmUp {
 
     private void connect() {
         if (!result.isDone()) {
-            loops.connect(loops.loops().get(0), proxy, CONNECT_TIMEOUT, null, new Client(), failed -> end());
+            loops.dialer().connect(loops.loops().get(0), new Dial(proxy, CONNECT_TIMEOUT, null), new Client(), failed -> end());
         }
     }
 

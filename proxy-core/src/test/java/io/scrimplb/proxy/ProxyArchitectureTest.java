@@ -19,6 +19,7 @@ final class ProxyArchitectureTest {
             "endpoint",
             "balance",
             "transport",
+            "tunnel",
             "tls",
             "http",
             "filter",
@@ -60,6 +61,7 @@ final class ProxyArchitectureTest {
         PACKAGES.checkUsers(
                 "io.netty..",
                 "transport",
+                "tunnel",
                 "tls",
                 "upstream",
                 "http",

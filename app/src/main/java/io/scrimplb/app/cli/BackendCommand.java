@@ -25,6 +25,7 @@ final class BackendCommand implements Callable<Integer> {
         this.flags = new ConfigFlags(spec)
                 .withJoin("Load balancer to join. Default port: 9999. Repeatable")
                 .withApplications()
+                .withTunnel()
                 .withAdminAddress();
     }
 

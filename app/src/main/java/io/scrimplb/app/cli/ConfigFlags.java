@@ -18,6 +18,7 @@ final class ConfigFlags {
     private @Nullable OptionSpec join;
     private @Nullable OptionSpec applications;
     private @Nullable OptionSpec adminAddress;
+    private @Nullable OptionSpec tunnel;
 
     /** Adds {@code --config} to a command. */
     ConfigFlags(CommandSpec command) {
@@ -58,6 +59,19 @@ final class ConfigFlags {
         return this;
     }
 
+    ConfigFlags withTunnel() {
+        tunnel = OptionSpec.builder("--tunnel")
+                .paramLabel("MODE")
+                .type(String.class)
+                .arity("0..1")
+                .fallbackValue("on")
+                .description("For a machine behind NAT: requests come through connections that this backend makes. MODE is"
+                        + " on, auto (only where the direct way fails or is slower) or off")
+                .build();
+        command.addOption(tunnel);
+        return this;
+    }
+
     ConfigFlags withAdminAddress() {
         adminAddress = OptionSpec.builder("--admin-address")
                 .paramLabel("HOST:PORT")
@@ -81,7 +95,7 @@ final class ConfigFlags {
                 new Overrides(
                         ConfigFlags.<List<String>>value(join).orElse(List.of()),
                         ConfigFlags.<List<ApplicationFlag>>value(applications).orElse(List.of()),
-                        value(adminAddress)));
+                        value(adminAddress), value(tunnel)));
     }
 
     private static <T> Optional<T> value(@Nullable OptionSpec option) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.membership.TunnelMode;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -11,8 +12,9 @@ import java.util.Optional;
  * @param applicationConfigDir directory with application files, watched for changes
  * @param drain time for requests in flight when the backend stops, and for {@code scrimp drain}
  * @param applications applications without a file of their own; their names are unique
+ * @param tunnel whether load balancers reach the applications through connections that this backend makes
  */
-public record BackendConfig(Optional<Path> applicationConfigDir, Duration drain, List<ApplicationConfig> applications) {
+public record BackendConfig(Optional<Path> applicationConfigDir, Duration drain, List<ApplicationConfig> applications, TunnelMode tunnel) {
     public BackendConfig {
         applications = List.copyOf(applications);
     }

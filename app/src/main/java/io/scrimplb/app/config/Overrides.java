@@ -21,14 +21,16 @@ import java.util.Optional;
  * @param join load balancers to join, {@code host} or {@code host:port}; if not empty, replaces the provider
  * @param applications added to those of the file; replaces an application with the same name
  * @param adminAddress {@code host:port} or {@code off}
+ * @param tunnel {@code on}, {@code auto} or {@code off}
  */
-public record Overrides(List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress) {
+public record Overrides(List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel) {
     /** No flags. */
-    public static final Overrides NONE = new Overrides(List.of(), List.of(), Optional.empty());
+    public static final Overrides NONE = new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty());
 
     private static final ValueOrigin JOIN = new ValueOrigin.Flag("--join");
     private static final ValueOrigin APP = new ValueOrigin.Flag("--app");
     private static final ValueOrigin ADMIN = new ValueOrigin.Flag("--admin-address");
+    private static final ValueOrigin TUNNEL = new ValueOrigin.Flag("--tunnel");
 
     public Overrides {
         join = List.copyOf(join);
@@ -69,10 +71,13 @@ public record Overrides(List<String> join, List<ApplicationFlag> applications, O
                     ScrimpSchema.PROVIDER_CONFIG.name(),
                     Mapping.of(JOIN, Map.of(ProviderSchema.ADDRESSES.name(), addresses)));
         }
+        Map<String, ConfigNode> backend = new LinkedHashMap<>();
         if (!applications.isEmpty()) {
-            values.put(
-                    ScrimpSchema.BACKEND_CONFIG.name(),
-                    Mapping.of(APP, Map.of(ScrimpSchema.APPLICATIONS.name(), withApplicationsOf(below))));
+            backend.put(ScrimpSchema.APPLICATIONS.name(), withApplicationsOf(below));
+        }
+        tunnel.ifPresent(mode -> backend.put(ScrimpSchema.TUNNEL.name(), Scalar.of(TUNNEL, mode)));
+        if (!backend.isEmpty()) {
+            values.put(ScrimpSchema.BACKEND_CONFIG.name(), Mapping.of(applications.isEmpty() ? TUNNEL : APP, backend));
         }
         return LayerMerge.merge(Mapping.of(ValueOrigin.DEFAULT, values), below);
     }

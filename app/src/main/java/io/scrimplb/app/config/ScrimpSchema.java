@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.app.config.schema.EffectiveValue;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.config.schema.Key;
@@ -123,9 +124,16 @@ final class ScrimpSchema {
                     "Time for running requests to finish when the backend stops, and for scrimp drain --wait.")
             .defaultsTo("30s");
     static final Key<Values> BACKEND_TIMEOUTS = Key.of("timeouts", ObjectType.implied(BACKEND_DRAIN), "Time limits.");
+    static final Key<TunnelMode> TUNNEL = Key.of(
+                    "tunnel",
+                    ScalarTypes.choice("mode", TunnelMode.class),
+                    "on is for a machine behind NAT or a firewall: the backend connects to the load balancers, and requests"
+                            + " come back through these connections. With auto, a load balancer connects directly if it"
+                            + " can. Needs cluster-secret or join-token.")
+            .defaultsTo("off");
     static final Key<Values> BACKEND_CONFIG = Key.of(
             "backend-config",
-            ObjectType.implied(APPLICATION_CONFIG_DIR, BACKEND_TIMEOUTS, APPLICATIONS),
+            ObjectType.implied(APPLICATION_CONFIG_DIR, TUNNEL, BACKEND_TIMEOUTS, APPLICATIONS),
             "Settings of a backend. Load balancers ignore them.");
 
     static final ObjectType ROOT = ObjectType.implied(
@@ -216,6 +224,6 @@ final class ScrimpSchema {
                         backend.need(BACKEND_TIMEOUTS).need(BACKEND_DRAIN),
                         backend.need(APPLICATIONS).stream()
                                 .map(ApplicationSchema::toConfig)
-                                .toList()));
+                                .toList(), backend.need(TUNNEL)));
     }
 }

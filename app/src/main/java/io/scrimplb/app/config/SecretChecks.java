@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.app.config.schema.BadValueException;
 import io.scrimplb.app.config.schema.Key;
 import io.scrimplb.app.config.schema.ProblemList;
@@ -46,6 +47,15 @@ final class SecretChecks {
                     ScrimpSchema.PREVIOUS_CLUSTER_SECRET,
                     "is set without cluster-secret; it is needed only while the secret changes, so rename it to"
                             + " cluster-secret");
+        }
+        if (!secret && !root.has(ScrimpSchema.JOIN_TOKEN) && role.equals(Optional.of(Role.BACKEND))) {
+            root.find(ScrimpSchema.BACKEND_CONFIG)
+                    .filter(backend -> backend.is(ScrimpSchema.TUNNEL, mode -> mode != TunnelMode.OFF))
+                    .ifPresent(backend -> problems.add(
+                            backend,
+                            ScrimpSchema.TUNNEL,
+                            "needs cluster-secret or join-token, so that no stranger gets into this machine; 'scrimp"
+                                    + " secret' prints a secret for all members"));
         }
         if (!root.has(ScrimpSchema.JOIN_TOKEN) || role.isEmpty()) {
             return;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.doctor;
 
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.app.doctor.ConnectProbe.Result;
 import io.scrimplb.app.registry.ApplicationStatus;
 import io.scrimplb.app.registry.EndpointStatus;
@@ -39,14 +40,20 @@ final class EndpointCheck {
                     NAME, "there is none yet: start a backend, such as scrimp backend --join HOST --app NAME=PORT"));
         }
         Map<InetSocketAddress, String> tried = new LinkedHashMap<>();
+        Map<String, Result> results = new LinkedHashMap<>();
         for (ApplicationStatus application : applications) {
             for (EndpointStatus endpoint : application.endpoints()) {
-                if (isWanted(endpoint) && tried.size() < MAX_ENDPOINTS) {
-                    tried.put(address(endpoint.address()), endpoint.address());
+                InetSocketAddress address = address(endpoint.address());
+                if (isWanted(endpoint) && TunnelAddress.is(address.getAddress())) {
+                    // No socket leads there, so it counts what the proxy has found.
+                    results.put(
+                            endpoint.address(),
+                            endpoint.facts().containsKey(EndpointFact.EJECTED) ? Result.REFUSED : Result.OPEN);
+                } else if (isWanted(endpoint) && tried.size() < MAX_ENDPOINTS) {
+                    tried.put(address, endpoint.address());
                 }
             }
         }
-        Map<String, Result> results = new LinkedHashMap<>();
         ConnectProbe.connect(tried.keySet(), CONNECT)
                 .forEach((address, result) -> results.put(tried.getOrDefault(address, ""), result));
         List<Diagnosis> findings = new ArrayList<>();
@@ -101,7 +108,7 @@ final class EndpointCheck {
                 to.add(Diagnosis.fault(
                         NAME,
                         name + " " + result.text() + " at " + endpoint.address() + " (" + endpoint.member() + "): "
-                                + cure(result)));
+                                + cure(endpoint, result)));
             }
         }
     }
@@ -110,7 +117,10 @@ final class EndpointCheck {
         return reported.stream().anyMatch(message -> (" " + message).contains(" " + endpoint + " "));
     }
 
-    private static String cure(Result result) {
+    private static String cure(EndpointStatus endpoint, Result result) {
+        if (TunnelAddress.is(address(endpoint.address()).getAddress())) {
+            return "it is behind a tunnel; run scrimp doctor there";
+        }
         return result == Result.REFUSED
                 ? "start it there, or let it listen on that address and not only on 127.0.0.1"
                 : "check that the machine runs, and open the port in its firewall";

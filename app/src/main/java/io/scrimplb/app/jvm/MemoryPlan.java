@@ -33,7 +33,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         static Needs of(Role role) {
             return switch (role) {
                 case LOAD_BALANCER -> new Needs(72 * MB, 24 * MB, 8 * MB, 0);
-                case BACKEND -> new Needs(60 * MB, 16 * MB, 4 * MB, 2 * MB);
+                // Only a backend with a tunnel uses more than half of this heap, or any buffers to speak of.
+                case BACKEND -> new Needs(60 * MB, 32 * MB, 32 * MB, 2 * MB);
             };
         }
     }

@@ -26,6 +26,9 @@ public final class AppMetricNames {
     /** Gauge: applications that were announced with a lease, without a backend process. */
     public static final String LEASES = "scrimp_leases";
 
+    /** Gauge: open tunnels between backends and load balancers. */
+    public static final String TUNNELS = "scrimp_tunnels";
+
     /** Gauge: documents of the shared configuration that an operator has to decide about after a partition. */
     public static final String CONFIG_CONFLICTS = "scrimp_config_conflicts";
 

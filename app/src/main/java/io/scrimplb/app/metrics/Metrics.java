@@ -156,6 +156,14 @@ public final class Metrics implements AutoCloseable {
                 .register(registry));
     }
 
+    /** Adds the number of open tunnels. It is asked at each scrape, on any thread. */
+    public void tunnels(Supplier<Number> count) {
+        add(registry -> Gauge.builder(AppMetricNames.TUNNELS, count)
+                .description("Open tunnels: from backends at a load balancer, to load balancers at a backend.")
+                .strongReference(true)
+                .register(registry));
+    }
+
     /**
      * Adds the memory of network buffers. All are asked at each scrape, on any thread.
      *

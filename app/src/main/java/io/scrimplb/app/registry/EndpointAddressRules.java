@@ -1,5 +1,6 @@
 package io.scrimplb.app.registry;
 
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
@@ -146,6 +147,9 @@ final class EndpointAddressRules {
             return Verdict.refused(refusal.get());
         }
         String shown = host.getHostAddress();
+        if (TunnelAddress.is(host) && !host.equals(seen)) {
+            return Verdict.refused("is " + shown + ", which stands for the tunnel of another backend");
+        }
         boolean onThisHost = seen != null && isThisHost(seen);
         if (!onThisHost
                 && (reachesThisHost(host)

@@ -107,8 +107,8 @@ public final class Registry {
     public ViewOutcome view(ClusterView view) {
         boolean firstView = !viewed;
         viewed = true;
-        // Trusted backends of an earlier run show who owns which names, so nobody has to wait.
-        if (firstView && !leasesRestored && members.away().stream().noneMatch(RegisteredMember::isTrusted)) {
+        // The backends of an earlier run show who owns which names, so nobody has to wait.
+        if (firstView && !leasesRestored && members.away().isEmpty()) {
             limitedWaitEnd = Optional.of(clock.instant().plus(LIMITED_WAIT));
             backendsInFirstView = view.members().stream().anyMatch(member -> member.role() == Role.BACKEND);
         }
@@ -253,6 +253,8 @@ public final class Registry {
     /** The backends that the next run of this process should {@linkplain #restore know}. */
     public List<SavedBackend> backendsToSave() {
         return Stream.concat(members.away().stream(), members.present().stream())
+                // The next run would take what they ask for as theirs.
+                .filter(known -> known.isTrusted() || limitedWaitEnd.isEmpty())
                 .flatMap(known -> known.saved().stream())
                 .toList();
     }

@@ -1,5 +1,8 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.app.registry.Problem;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.app.tunnel.OwnTunnels;
 import io.scrimplb.app.admin.AdminServer;
 import io.scrimplb.app.admin.AdminSources;
 import io.scrimplb.app.admin.Resource;
@@ -61,10 +64,12 @@ public final class Backend implements RunningRole {
     private final ApplicationChecks checks = new ApplicationChecks(conditions::ready);
     private @Nullable HostLoadReporter hostLoad;
     private @Nullable SeedProvider seeds;
-    private @Nullable AdminServer admin;
+    private volatile @Nullable AdminServer admin;
     private @Nullable ApplicationDirectoryWatcher directoryWatcher;
     private volatile @Nullable AddressWatcher addressWatcher;
     private volatile @Nullable Membership membership;
+    private volatile Optional<OwnTunnels> tunnels = Optional.empty();
+    private volatile boolean started;
     private volatile boolean leaving;
 
     private Backend(LoadedConfig loaded) {
@@ -75,7 +80,7 @@ public final class Backend implements RunningRole {
                         .cluster()
                         .advertiseAddress()
                         .map(InetAddress::getHostAddress)
-                        .orElse(null));
+                        .orElse(null), loaded.config().backend().tunnel());
         this.status = new BackendStatus(
                 announcement,
                 loaded.config().cluster().secured(),
@@ -115,9 +120,15 @@ public final class Backend implements RunningRole {
                 ClusterAddress.of(loaded, Role.BACKEND),
                 provider,
                 new Events());
+        if (config.tunnel() != TunnelMode.OFF) {
+            tunnels = joining.tunnels()
+                    .map(port -> new OwnTunnels(port, loaded.config().cluster().advertiseAddress(), this::adminAddress));
+            metrics.tunnels(() -> tunnels.map(OwnTunnels::count).orElse(0));
+        }
         membership = joining;
         announce(announcement.current());
-        ClusterAddress.search(loaded.config()).ifPresent(search -> {
+        // Behind a tunnel, nobody needs this host's address.
+        ClusterAddress.search(loaded.config()).filter(search -> config.tunnel() != TunnelMode.ON).ifPresent(search -> {
             InetAddress first = joining.view().self().address().getAddress();
             boolean elsewhere = !first.isLoopbackAddress() || provider.hasOtherHosts();
             addressWatcher = AddressWatcher.start(
@@ -132,11 +143,27 @@ public final class Backend implements RunningRole {
                 Role.BACKEND,
                 new AdminSources(
                         this::notReady, metrics::scrape, StatusJson.of(this::adminStatus), resources(provider)));
+        // After the admin address, which a tunnel has to know in order to refuse it.
+        started = true;
+        followLoadBalancers();
         hostLoad = HostLoadReporter.start(conditions);
         if (announcement.current().applications().isEmpty()) {
             log.warn("nothing to announce yet: name an application with --app NAME=PORT, in \"applications\", or in a"
                     + " file of application-config-dir");
         }
+    }
+
+    /** One at a time, so that an older view cannot follow a newer one. */
+    private synchronized void followLoadBalancers() {
+        Membership joined = membership;
+        if (started && joined != null) {
+            tunnels.ifPresent(own -> own.viewChanged(joined.view()));
+        }
+    }
+
+    /** An announcement with the address at which this process finds the applications. */
+    private Announcement fromHere(Announcement offered) {
+        return tunnels.map(own -> own.fromHere(offered)).orElse(offered);
     }
 
     private List<Resource> resources(SeedProvider provider) {
@@ -146,7 +173,9 @@ public final class Backend implements RunningRole {
     }
 
     private AdminStatus adminStatus() {
-        return status.adminStatus(membership, addressWatcher, conditions.problem());
+        List<Problem> problems = new ArrayList<>(conditions.problem().stream().toList());
+        tunnels.ifPresent(own -> problems.addAll(own.problems()));
+        return status.adminStatus(membership, addressWatcher, problems);
     }
 
     private BackendExam.Facts examFacts() {
@@ -155,7 +184,7 @@ public final class Backend implements RunningRole {
             throw new IllegalStateException("the backend is starting");
         }
         return new BackendExam.Facts(
-                joined.view(), announcement.current(), adminStatus().problems());
+                joined.view(), fromHere(announcement.current()), adminStatus().problems());
     }
 
     private SeedCheck seedCheck(SeedProvider provider) {
@@ -166,12 +195,13 @@ public final class Backend implements RunningRole {
     private void announce(Announcement next) {
         Membership joined = membership;
         if (joined != null) {
+            InetAddress own = joined.view().self().address().getAddress();
+            tunnels.ifPresent(through -> through.announced(next, own));
             joined.announce(next);
             conditions.announced(
                     next.applications().stream().map(Application::name).toList());
-            InetAddress own = joined.view().self().address().getAddress();
-            probe.check(next, own);
-            checks.follow(next, own);
+            probe.check(fromHere(next), own);
+            checks.follow(fromHere(next), own);
             log.info(
                     "offers {}",
                     next.applications().stream().map(Application::name).collect(Collectors.joining(", ", "[", "]")));
@@ -232,6 +262,7 @@ public final class Backend implements RunningRole {
         joined.announce(announcement.goodbye());
         conditions.leave();
         DrainStatus left = awaitDrained(limit);
+        tunnels.ifPresent(OwnTunnels::drain);
         joined.close();
         return left.inFlight().isEmpty();
     }
@@ -270,6 +301,7 @@ public final class Backend implements RunningRole {
         stopWatching();
         probe.close();
         checks.close();
+        tunnels.ifPresent(OwnTunnels::close);
         Membership joined = membership;
         if (joined != null) {
             joined.close();
@@ -306,7 +338,11 @@ public final class Backend implements RunningRole {
         }
         boolean balanced = joined != null
                 && joined.view().members().stream().anyMatch(member -> member.role() == Role.LOAD_BALANCER);
-        return balanced ? List.of() : List.of("no load balancer found");
+        if (!balanced) {
+            return List.of("no load balancer found");
+        }
+        boolean needsTunnel = loaded.config().backend().tunnel() == TunnelMode.ON;
+        return needsTunnel && tunnels.map(OwnTunnels::count).orElse(0) == 0 ? List.of("no tunnel is open") : List.of();
     }
 
     private final class Events implements MembershipEvents {
@@ -318,6 +354,7 @@ public final class Backend implements RunningRole {
             before = view;
             status.viewChanged(view);
             drains.viewChanged(view);
+            followLoadBalancers();
             AddressWatcher address = addressWatcher;
             if (address != null) {
                 address.checkSoon();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.config.ApplicationDirectory;
 import io.scrimplb.app.config.schema.ConfigProblem;
@@ -29,13 +30,13 @@ final class BackendAnnouncement {
     private Map<String, Instant> logged = Map.of();
     private Announcement current;
 
-    BackendAnnouncement(List<ApplicationConfig> configured, @Nullable String advertiseAddress) {
+    BackendAnnouncement(List<ApplicationConfig> configured, @Nullable String advertiseAddress, TunnelMode tunnel) {
         this.configured = List.copyOf(configured);
         this.advertiseAddress = advertiseAddress;
         this.current = new Announcement(
                 1,
                 advertiseAddress,
-                this.configured.stream().map(ApplicationConfig::toApplication).toList());
+                this.configured.stream().map(ApplicationConfig::toApplication).toList(), false, tunnel);
     }
 
     synchronized Announcement current() {
@@ -68,7 +69,7 @@ final class BackendAnnouncement {
         if (applications.equals(current.applications())) {
             return Optional.empty();
         }
-        current = new Announcement(current.revision() + 1, advertiseAddress, applications);
+        current = next(applications, false);
         return Optional.of(current);
     }
 
@@ -79,13 +80,17 @@ final class BackendAnnouncement {
      */
     synchronized Announcement move(@Nullable String address) {
         advertiseAddress = address;
-        current = new Announcement(current.revision() + 1, address, current.applications());
+        current = next(current.applications(), false);
         return current;
     }
 
     /** The announcement to send before leaving. */
     synchronized Announcement goodbye() {
-        return new Announcement(current.revision() + 1, advertiseAddress, current.applications(), true);
+        return next(current.applications(), true);
+    }
+
+    private Announcement next(List<Application> applications, boolean leaving) {
+        return new Announcement(current.revision() + 1, advertiseAddress, applications, leaving, current.tunnel());
     }
 
     private void logNew(Set<String> problems) {

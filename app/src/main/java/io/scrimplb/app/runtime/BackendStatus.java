@@ -75,7 +75,7 @@ final class BackendStatus {
     }
 
     AdminStatus adminStatus(
-            @Nullable Membership membership, @Nullable AddressWatcher address, Optional<Problem> drained) {
+            @Nullable Membership membership, @Nullable AddressWatcher address, List<Problem> others) {
         return new AdminStatus(
                 Version.current(),
                 "backend",
@@ -88,12 +88,12 @@ final class BackendStatus {
                         .toList(),
                 List.of(),
                 List.of(),
-                problems(address, drained));
+                problems(address, others));
     }
 
-    private synchronized List<Problem> problems(@Nullable AddressWatcher address, Optional<Problem> drained) {
+    private synchronized List<Problem> problems(@Nullable AddressWatcher address, List<Problem> others) {
         List<Problem> problems = new ArrayList<>(refusals.problems());
-        drained.ifPresent(problems::add);
+        problems.addAll(others);
         problems.addAll(searching);
         if (address != null) {
             address.problem().ifPresent(problems::add);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.app.tunnel.TunnelledBackends;
 import io.scrimplb.app.accesslog.RequestLogs;
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.admin.AdminServer;
@@ -75,6 +76,7 @@ public final class LoadBalancer implements RunningRole {
     private final ProxyServer proxy;
     private final SharedHealthChecks checks;
     private final ControlLoop control;
+    private final TunnelledBackends tunnels;
     private final LeaseService leases;
     private final RolloutService rollouts;
     private final MemberConditions conditions;
@@ -121,6 +123,7 @@ public final class LoadBalancer implements RunningRole {
                 new ControlResults(proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster),
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
+        this.tunnels = new TunnelledBackends(proxy, control);
         String mark = ClusterSetup.mark(loaded.config().cluster());
         this.leases =
                 new LeaseService(control, proxy.healthChecks(), savedBackends.directory(), mark, Clock.systemUTC());
@@ -147,6 +150,7 @@ public final class LoadBalancer implements RunningRole {
         metrics.buffers(held::takenBytes, held::bytes, held::closed);
         metrics.certificates(certificates::status);
         metrics.members(cluster::count);
+        metrics.tunnels(proxy.tunnels()::count);
         metrics.maintenance(() -> config.shared().closed(Instant.now()));
         metrics.shared(() -> control.status().registry().leases().size(), storeProblems::conflicts);
     }
@@ -188,12 +192,13 @@ public final class LoadBalancer implements RunningRole {
         // The cluster port first, so that no client is accepted if it is in use.
         acme = AutomaticCertificates.start(startedTls, certificates, metrics);
         List<MembershipEvents> parts =
-                new ArrayList<>(List.of(control, conditions, checks, leases, rollouts, store, doctor.outside()));
+                new ArrayList<>(List.of(tunnels, conditions, checks, leases, rollouts, store, doctor.outside()));
         parts.addAll(fleet.parts());
         acme.ifPresent(parts::add);
         cluster.join(loaded, new ClusterEvents(parts), this::forbidOwnAddresses);
         Membership joined = cluster.joined();
         acme.ifPresent(service -> service.connect(joined));
+        tunnels.connect(joined, loaded.config().loadBalancer().tlsEngine() != ProxyOptions.TlsEngine.JDK);
         checks.connect(joined);
         store.connect(joined);
         fleet.connect(joined);
@@ -250,6 +255,7 @@ public final class LoadBalancer implements RunningRole {
 
     private AdminStatus adminStatus() {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
+        problems.addAll(tunnels.problems());
         problems.addAll(fleet.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
     }
@@ -325,6 +331,7 @@ public final class LoadBalancer implements RunningRole {
         // The port of an only load balancer has to be open again soon.
         boolean only = cluster.count(Role.LOAD_BALANCER) <= 1;
         cluster.leave();
+        tunnels.close();
         return only;
     }
 
@@ -340,6 +347,7 @@ public final class LoadBalancer implements RunningRole {
         acme.ifPresent(AcmeService::close);
         control.close();
         cluster.close();
+        tunnels.close();
         AdminServer server = admin;
         if (server != null) {
             server.close();

@@ -31,7 +31,7 @@ class ConfigLoaderTest {
                         "{\"admin-address\": \"127.0.0.1:1\", \"port\": 2, \"cluster-name\": \"c\"}")
                 .with("SCRIMP_ADMIN_ADDRESS", "127.0.0.1:3")
                 .with("SCRIMP_PORT", "4")
-                .flags(new Overrides(List.of(), List.of(), Optional.of("127.0.0.1:5")))
+                .flags(new Overrides(List.of(), List.of(), Optional.of("127.0.0.1:5"), Optional.empty()))
                 .load();
 
         assertThat(loaded.values())
@@ -216,7 +216,7 @@ class ConfigLoaderTest {
         SeedSourceConfig seedSource = Loading.text(
                         directory, "scrimp.json", "{\"provider\": \"s3\", \"provider-config\": {\"bucket\": \"b\"}}")
                 .as(Role.BACKEND)
-                .flags(new Overrides(List.of("10.0.0.1", "[fd00::1]:9998"), List.of(), Optional.empty()))
+                .flags(new Overrides(List.of("10.0.0.1", "[fd00::1]:9998"), List.of(), Optional.empty(), Optional.empty()))
                 .load()
                 .config()
                 .seedSource();
@@ -251,7 +251,7 @@ class ConfigLoaderTest {
                 .flags(new Overrides(
                         List.of(),
                         List.of(ApplicationFlag.parse("b=3"), ApplicationFlag.parse("c=4,c.example.com@8443")),
-                        Optional.empty()))
+                        Optional.empty(), Optional.empty()))
                 .load()
                 .config()
                 .backend()

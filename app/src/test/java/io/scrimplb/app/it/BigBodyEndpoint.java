@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -16,13 +17,13 @@ final class BigBodyEndpoint implements AutoCloseable {
 
     private final byte[] pattern = pattern();
     private final AtomicLong written = new AtomicLong();
-    private final TestEndpoint origin;
+    private @Nullable TestEndpoint origin;
 
-    BigBodyEndpoint() throws IOException {
-        origin = TestEndpoint.of(this::answer);
-    }
-
-    int port() {
+    /** It listens from the first call on. */
+    int port() throws IOException {
+        if (origin == null) {
+            origin = TestEndpoint.of(this::answer);
+        }
         return origin.port();
     }
 
@@ -31,7 +32,7 @@ final class BigBodyEndpoint implements AutoCloseable {
         return written.get();
     }
 
-    private void answer(TestEndpoint.Request request, InputStream in, OutputStream out) throws IOException {
+    void answer(TestEndpoint.Request request, InputStream in, OutputStream out) throws IOException {
         if (request.method().equals("PUT")) {
             long length = Long.parseLong(request.headers().get("content-length"));
             TestEndpoint.reply(out, Long.toHexString(checksumOf(in, length)));
@@ -91,6 +92,8 @@ final class BigBodyEndpoint implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        origin.close();
+        if (origin != null) {
+            origin.close();
+        }
     }
 }

@@ -86,6 +86,30 @@ final class Fabric implements AutoCloseable {
         ip("-n", name(host), "link", "set", "eth0", "up");
     }
 
+    /** Adds a host at 192.168.1.10 behind a router, which is a host on the switch. Nothing from outside gets in. */
+    void behindNat(String host, String router) throws IOException, InterruptedException {
+        namespace(host);
+        ip("link", "add", "lan", "netns", name(router), "type", "veth", "peer", "name", "eth0", "netns", name(host));
+        ip("-n", name(router), "addr", "add", "192.168.1.1/24", "dev", "lan");
+        ip("-n", name(router), "link", "set", "lan", "up");
+        ip("-n", name(host), "addr", "add", "192.168.1.10/24", "dev", "eth0");
+        ip("-n", name(host), "link", "set", "eth0", "up");
+        ip("-n", name(host), "route", "add", "default", "via", "192.168.1.1");
+        output(router, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/ip_forward");
+        // With random ports, a connection that the router has forgotten cannot go on by luck.
+        output(
+                router,
+                "nft",
+                "add table nat; add chain nat out { type nat hook postrouting priority 100; };"
+                        + " add rule nat out oifname eth0 masquerade random");
+    }
+
+    /** Makes a router forget all connections, as its restart does. Linux does so when the outer address goes. */
+    void flushNat(String router, int number) throws IOException, InterruptedException {
+        ip("-n", name(router), "addr", "del", address(number) + "/24", "dev", "eth0");
+        ip("-n", name(router), "addr", "add", address(number) + "/24", "dev", "eth0");
+    }
+
     /** Adds the place at which applications of the hosts are reached by one of them alone, by a wire of their own. */
     void applicationWire(String place, String host, List<Integer> numbers) throws IOException, InterruptedException {
         namespace(place);

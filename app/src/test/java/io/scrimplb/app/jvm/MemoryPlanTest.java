@@ -44,6 +44,6 @@ class MemoryPlanTest {
 
         assertThat(MemoryPlan.of(Role.BACKEND, OptionalLong.empty(), 65_536 * MB))
                 .isEqualTo(small);
-        assertThat(small.options()).contains("-Xmx16m", "-Xmn2m", "-XX:TieredStopAtLevel=1");
+        assertThat(small.options()).contains("-Xmx32m", "-Xmn2m", "-XX:TieredStopAtLevel=1");
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.membership.TunnelMode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -28,10 +29,10 @@ class BackendStatusTest {
 
     @Test
     void theStatusShowsWhatTheBackendAndTheLoadBalancersMayOffer() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null), true, LIMITS);
+        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, LIMITS);
 
         AdminStatus shown = status.adminStatus(
-                seeing(SELF, member("lb", Role.LOAD_BALANCER), member("other", Role.BACKEND)), null, Optional.empty());
+                seeing(SELF, member("lb", Role.LOAD_BALANCER), member("other", Role.BACKEND)), null, List.of());
 
         assertThat(shown.secured()).isTrue();
         assertThat(shown.members())
@@ -41,11 +42,11 @@ class BackendStatusTest {
 
     @Test
     void problemsOfTheClusterAreShown() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null), true, Claims.UNLIMITED);
+        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
 
         status.troubled("the seed 203.0.113.7:9999 belongs to a cluster with another secret");
 
-        assertThat(status.adminStatus(seeing(SELF), null, Optional.empty()).problems())
+        assertThat(status.adminStatus(seeing(SELF), null, List.of()).problems())
                 .extracting(Problem::object, Problem::message)
                 .containsExactly(
                         tuple("cluster", "the seed 203.0.113.7:9999 belongs to a cluster with another secret"));
@@ -53,7 +54,7 @@ class BackendStatusTest {
 
     @Test
     void theReasonWhyNoLoadBalancerIsFoundIsAProblemUntilOneIs() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null), true, Claims.UNLIMITED);
+        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
         status.notFound("the cluster 'scrimp' is not found at the seed 203.0.113.7:9999");
         status.troubled("application blog is left out");
 
@@ -66,7 +67,7 @@ class BackendStatusTest {
 
     @Test
     void refusalsAreProblemsUntilTheLoadBalancerWithdrawsThemOrLeaves() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null), true, Claims.UNLIMITED);
+        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
         Member one = member("lb1", Role.LOAD_BALANCER);
         Member two = member("lb2", Role.LOAD_BALANCER);
 
@@ -83,7 +84,7 @@ class BackendStatusTest {
     }
 
     private static List<String> problems(BackendStatus status) {
-        return status.adminStatus(null, null, Optional.empty()).problems().stream()
+        return status.adminStatus(null, null, List.of()).problems().stream()
                 .map(problem -> problem.object() + ": " + problem.message())
                 .toList();
     }

@@ -68,7 +68,7 @@ public final class OwnAnnouncement {
             }
         }
         Announcement checked =
-                new Announcement(requested.revision(), requested.advertiseAddress(), good, requested.leaving());
+                new Announcement(requested.revision(), requested.advertiseAddress(), good, requested.leaving(), requested.tunnel());
         int fitting = codec.fitting(checked, token);
         if (fitting < good.size()) {
             problems.add("only the first " + fitting + " of " + good.size()
@@ -81,9 +81,10 @@ public final class OwnAnnouncement {
                 Math.max(requested.revision(), current.revision() + 1),
                 requested.advertiseAddress(),
                 good,
-                requested.leaving());
+                requested.leaving(), requested.tunnel());
         boolean same = current.applications().equals(next.applications())
                 && current.leaving() == next.leaving()
+                && current.tunnel() == next.tunnel()
                 && Objects.equals(current.advertiseAddress(), next.advertiseAddress());
         if (same && requested.revision() <= current.revision()) {
             return new Change(false, problems);

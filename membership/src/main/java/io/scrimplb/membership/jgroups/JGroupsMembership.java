@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.membership.TunnelPort;
+import java.util.Optional;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
@@ -237,6 +239,11 @@ public final class JGroupsMembership implements Membership {
             throw new IllegalStateException("only a load balancer answers a backend");
         }
         dispatcher.progress(backendId, progress);
+    }
+
+    @Override
+    public Optional<TunnelPort> tunnels() {
+        return network.tunnels();
     }
 
     @Override

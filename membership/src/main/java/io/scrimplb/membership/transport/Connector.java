@@ -22,28 +22,26 @@ final class Connector {
      */
     private static final WriteBufferWaterMark WRITE_BUFFER = new WriteBufferWaterMark(2 * 1024 * 1024, 4 * 1024 * 1024);
 
-    /** Bytes of one read: least, first, most. */
-    private static final int MIN_READ_BYTES = 256;
-
-    private static final int FIRST_READ_BYTES = 2_048;
-    private static final int MAX_READ_BYTES = 16 * 1024;
 
     private final EventLoop loop;
     private final Connections connections;
     private final JoinPolicy policy;
     private final TlsHandshakes handshakes;
+    private final @Nullable Tunnels tunnels;
     private final ControlCodec codec = new ControlCodec();
     private final SendBudget budget = new SendBudget();
 
     /**
      * @param loop of every connection
      * @param connections gets each new connection, and hears what becomes of it
+     * @param tunnels null in a cluster without a secret
      */
-    Connector(EventLoop loop, Connections connections, JoinPolicy policy, TlsHandshakes handshakes) {
+    Connector(EventLoop loop, Connections connections, JoinPolicy policy, TlsHandshakes handshakes, @Nullable Tunnels tunnels) {
         this.loop = loop;
         this.connections = connections;
         this.policy = policy;
         this.handshakes = handshakes;
+        this.tunnels = tunnels;
     }
 
     /**
@@ -100,18 +98,14 @@ final class Connector {
         Pipeline(@Nullable InetSocketAddress target) {
             ConnectionWriter writer = new ConnectionWriter(codec, budget);
             connection = new MemberConnection(connections, writer, target);
-            control = new ControlHandler(connection, writer, policy, handshakes, codec);
+            control = new ControlHandler(connection, writer, policy, handshakes, tunnels, codec);
         }
 
         void addTo(Channel channel) {
             channel.config().setOption(ChannelOption.TCP_NODELAY, true);
             channel.config().setWriteBufferWaterMark(WRITE_BUFFER);
-            // One read at a time: a member that floods must not keep the loop from the heartbeats of the others.
-            channel.config()
-                    .setRecvByteBufAllocator(
-                            new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, FIRST_READ_BYTES, MAX_READ_BYTES)
-                                    .maxMessagesPerRead(1));
-            channel.pipeline().addLast(new ProtocolDetector(connection, control, handshakes));
+            channel.config().setRecvByteBufAllocator(new ReadSizes());
+            channel.pipeline().addLast(new ProtocolDetector(connection, control, tunnels));
             if (connection.dialled() && handshakes.secured()) {
                 // For an accepted connection, ProtocolDetector adds it after the first byte.
                 channel.pipeline().addLast(TlsHandshakes.HANDLER, handshakes.client());

@@ -23,6 +23,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
     private final ConnectionWriter writer;
     private final JoinPolicy policy;
     private final TlsHandshakes handshakes;
+    private final @Nullable Tunnels tunnels;
     private final ControlCodec codec;
     private boolean begun;
 
@@ -34,11 +35,13 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             ConnectionWriter writer,
             JoinPolicy policy,
             TlsHandshakes handshakes,
+            @Nullable Tunnels tunnels,
             ControlCodec codec) {
         this.connection = connection;
         this.writer = writer;
         this.policy = policy;
         this.handshakes = handshakes;
+        this.tunnels = tunnels;
         this.codec = codec;
     }
 
@@ -68,6 +71,10 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
             proof = handshakes.proofOf(tls.engine().getSession());
         } catch (TrustException e) {
             connection.failed(e);
+            return;
+        }
+        if (tunnels != null && Tunnels.PROTOCOL.equals(tls.applicationProtocol())) {
+            tunnels.proved(connection, ctx.channel(), proof);
             return;
         }
         if (!ControlCodec.APPLICATION_PROTOCOL.equals(tls.engine().getApplicationProtocol())) {

@@ -178,6 +178,17 @@ final class MemberConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Gives up the channel without closing it. Returns false if it is closed already. */
+    boolean detach() {
+        if (state != State.OPENING) {
+            return false;
+        }
+        channel = null;
+        ended();
+        all.closed(this);
+        return true;
+    }
+
     /** Closes it with a goodbye, so that the other side does not take it for a crash. */
     void closeOrderly() {
         orderly = true;

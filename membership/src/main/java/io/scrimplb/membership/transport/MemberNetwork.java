@@ -1,5 +1,7 @@
 package io.scrimplb.membership.transport;
 
+import io.scrimplb.membership.TunnelPort;
+import java.util.Optional;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
@@ -45,6 +47,7 @@ public final class MemberNetwork implements AutoCloseable {
     private final ExtendedUUID address;
     private final Connections connections;
     private final Connector connector;
+    private final @Nullable Tunnels tunnels;
     private final NetworkWatch watch;
     private final LongAdder unsent = new LongAdder();
 
@@ -65,8 +68,9 @@ public final class MemberNetwork implements AutoCloseable {
         this.self = new ControlMessage.Self(
                 id, spec.role(), MemberAddress.decode(address).orElseThrow().name(), new InetSocketAddress(at, port));
         this.connections = new Connections(id);
+        this.tunnels = credentials == null ? null : new Tunnels(credentials, handshakes, connections);
         this.connector = new Connector(
-                loop, connections, new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC()), handshakes);
+                loop, connections, new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC()), handshakes, tunnels);
         // Not earlier: a connection needs everything above.
         server.config().setAutoRead(true);
         loop.scheduleWithFixedDelay(connections::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
@@ -109,6 +113,11 @@ public final class MemberNetwork implements AutoCloseable {
     /** The JGroups address of this member. */
     public ExtendedUUID address() {
         return address;
+    }
+
+    /** Empty in a cluster without a secret. */
+    public Optional<TunnelPort> tunnels() {
+        return Optional.ofNullable(tunnels);
     }
 
     /** Where others connect to this member. */

@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import org.jspecify.annotations.Nullable;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -24,14 +25,15 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
 
     private final MemberConnection connection;
     private final ControlHandler control;
-    private final TlsHandshakes handshakes;
+    private final @Nullable Tunnels tunnels;
     private boolean detected;
     private int bytes;
 
-    ProtocolDetector(MemberConnection connection, ControlHandler control, TlsHandshakes handshakes) {
+    /** @param tunnels null in a cluster without a secret */
+    ProtocolDetector(MemberConnection connection, ControlHandler control, @Nullable Tunnels tunnels) {
         this.connection = connection;
         this.control = control;
-        this.handshakes = handshakes;
+        this.tunnels = tunnels;
     }
 
     @Override
@@ -57,14 +59,14 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
                 return;
             }
             connection.advance(HandshakeLimit.Stage.HANDSHAKE);
-            if (tls != handshakes.secured()) {
+            if (tls != (tunnels != null)) {
                 ReferenceCountUtil.release(msg);
                 refuse();
                 return;
             }
-            if (tls && !connection.dialled()) {
+            if (tunnels != null && !connection.dialled()) {
                 // Not earlier: a silent connection costs almost nothing this way.
-                ctx.pipeline().addAfter(ctx.name(), TlsHandshakes.HANDLER, handshakes.server());
+                ctx.pipeline().addAfter(ctx.name(), TlsHandshakes.HANDLER, tunnels.server());
             }
         }
         ctx.fireChannelRead(msg);
@@ -74,7 +76,7 @@ final class ProtocolDetector extends ChannelInboundHandlerAdapter {
      * One side has a secret and the other has none. Refusals are sent as plain frames, even by a member with a secret.
      */
     private void refuse() {
-        boolean secured = handshakes.secured();
+        boolean secured = tunnels != null;
         if (connection.dialled()) {
             connection.fail(DialResult.of(secured ? DialResult.Outcome.NO_SECRET : DialResult.Outcome.SECRET_WANTED));
         } else {

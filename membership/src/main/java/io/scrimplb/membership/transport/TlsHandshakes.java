@@ -77,7 +77,11 @@ final class TlsHandshakes implements AutoCloseable {
     }
 
     SslHandler server() {
-        return handler(credentials().serverEngine(PROTOCOLS), serverThreads);
+        return server(credentials().serverEngine(PROTOCOLS));
+    }
+
+    SslHandler server(SSLEngine engine) {
+        return handler(engine, serverThreads);
     }
 
     VerifiedMember proofOf(SSLSession session) throws TrustException {

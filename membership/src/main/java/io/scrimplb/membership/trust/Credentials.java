@@ -1,5 +1,8 @@
 package io.scrimplb.membership.trust;
 
+import javax.net.ssl.SNIServerName;
+import javax.net.ssl.TrustManager;
+import javax.net.ssl.KeyManager;
 import io.scrimplb.membership.trust.IdentityChooser.Identity;
 import io.scrimplb.membership.trust.TrustException.Reason;
 import java.security.KeyPair;
@@ -113,6 +116,19 @@ public final class Credentials {
      */
     public SSLEngine serverEngine(List<String> protocols) {
         return TlsEngines.server(chooser(), trust, protocols);
+    }
+
+    /**
+     * What another TLS library than the JDK's needs for one handshake.
+     *
+     * @param trust does not check ALPN
+     * @param serverName for a client to send
+     */
+    public record EngineParts(KeyManager keys, TrustManager trust, SNIServerName serverName) {}
+
+    public EngineParts engineParts() {
+        return new EngineParts(
+                chooser(), new MemberTrustManager(verifier, false), IdentityChooser.hintAt(trust.trusted()));
     }
 
     /**

@@ -14,9 +14,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class MemberTrustManager extends X509ExtendedTrustManager {
     private final ChainVerifier verifier;
+    private final boolean checksProtocol;
 
     MemberTrustManager(ChainVerifier verifier) {
+        this(verifier, true);
+    }
+
+    /** @param checksProtocol false if the caller checks ALPN after the handshake; only the JDK's engine tells it before */
+    MemberTrustManager(ChainVerifier verifier, boolean checksProtocol) {
         this.verifier = verifier;
+        this.checksProtocol = checksProtocol;
     }
 
     List<ClusterAuthority> trusted() {
@@ -37,6 +44,9 @@ final class MemberTrustManager extends X509ExtendedTrustManager {
 
     private void check(X509Certificate[] chain, @Nullable SSLEngine engine) throws TrustException {
         verifier.verify(chain);
+        if (!checksProtocol) {
+            return;
+        }
         // RFC 7301 allows connections without ALPN; we do not. In TLS 1.3 the protocol is chosen before the
         // certificates are sent.
         String protocol = engine == null ? null : engine.getHandshakeApplicationProtocol();

@@ -1,5 +1,7 @@
 package io.scrimplb.membership.wire;
 
+import io.scrimplb.membership.TunnelMode;
+import java.util.Locale;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -29,6 +31,7 @@ public final class WireCodec {
     private static final String CLAIMS = "claims";
     private static final String ADDRESS = "address";
     private static final String LEAVING = "leaving";
+    private static final String TUNNEL = "tunnel";
     private static final MemberFacts UNKNOWN = new MemberFacts(Claims.UNLIMITED, Optional.empty());
     private static final Pattern MEMBER_ID = Pattern.compile("[0-9a-f-]{36}");
 
@@ -269,11 +272,20 @@ public final class WireCodec {
                 revision.longValue(),
                 address == null || address.isNull() ? null : address.textValue(),
                 good,
-                leaving != null && leaving.booleanValue());
+                leaving != null && leaving.booleanValue(), tunnel(json.path(TUNNEL).asText()));
         WireMessage message = kind == Kind.KNOWLEDGE && member != null
                 ? new WireMessage.Knowledge(member.textValue(), announcement, facts)
                 : new WireMessage.Announce(announcement);
         return new DecodedMessage.Understood(message, refused, problems);
+    }
+
+    /** A mode of a later version needs the tunnel too, at least at times. */
+    private static TunnelMode tunnel(String mode) {
+        return switch (mode) {
+            case "", "off" -> TunnelMode.OFF;
+            case "auto" -> TunnelMode.AUTO;
+            default -> TunnelMode.ON;
+        };
     }
 
     private static int read(JsonNode list, List<Application> good, List<String> problems) {
@@ -307,6 +319,9 @@ public final class WireCodec {
         }
         if (announcement.leaving()) {
             json.put(LEAVING, true);
+        }
+        if (announcement.tunnel() != TunnelMode.OFF) {
+            json.put(TUNNEL, announcement.tunnel().name().toLowerCase(Locale.ROOT));
         }
         ArrayNode applications = json.putArray("applications");
         for (Application application : announcement.applications()) {

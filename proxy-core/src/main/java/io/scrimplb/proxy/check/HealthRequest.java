@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.check;
 
+import io.scrimplb.proxy.transport.Dial;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -49,6 +50,10 @@ public final class HealthRequest {
         ConnectionSpec connection = target.connection();
         Duration timeout = target.check().timeout();
         Endpoint endpoint = target.endpoint();
+        if (loops.dialer().lacksTunnel(endpoint.address())) {
+            report(CheckResult.UNKNOWN);
+            return;
+        }
         ChannelHandler handler = new ConnectedHandler();
         if (connection.protocol() == EndpointProtocol.HTTPS) {
             EndpointTls tls = target.tls();
@@ -63,7 +68,7 @@ public final class HealthRequest {
         byte[] header = connection.proxyProtocol() == ProxyProtocol.NONE
                 ? null
                 : ProxyHeader.ownConnection(connection.proxyProtocol());
-        channel = loops.connect(loop, endpoint.address(), timeout, header, handler, this::connectFailed)
+        channel = loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, header), handler, this::connectFailed)
                 .channel();
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h1;
 
+import io.scrimplb.proxy.transport.Dialer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -374,6 +375,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             lost = false;
             closing = true;
             output.end();
+        } else if (event == Dialer.Event.GOING_AWAY) {
+            closing = true;
+            if (exchange == null) {
+                ctx.close();
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h1;
 
+import io.scrimplb.proxy.transport.Dial;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInboundHandler;
@@ -101,8 +102,8 @@ public final class H1Resources implements EndpointConnections {
     @Override
     public Connecting connect(Upstream upstream, Endpoint endpoint, Exchange exchange, Duration timeout) {
         H1EndpointConnection made = new H1EndpointConnection(this, endpoint.state(), exchange, false);
-        loops.connect(
-                loop, endpoint.address(), timeout, exchange.search().connectionHeader(), made, made::connectFailed);
+        Dial dial = new Dial(endpoint.address(), timeout, exchange.search().connectionHeader());
+        loops.dialer().connect(loop, dial, made, made::connectFailed);
         return made;
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import io.scrimplb.proxy.transport.Dialer;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ConnectTimeoutException;
@@ -210,6 +211,14 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     public void channelInactive(ChannelHandlerContext context) {
         h2().loop().tick();
         shut();
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext context, Object event) {
+        if (event == Dialer.Event.GOING_AWAY && settingsReceived) {
+            closing = true;
+            pool.remove(this);
+        }
     }
 
     // ---- what the endpoint sends

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.exchange.EndpointConnections;
 import io.scrimplb.proxy.exchange.EndpointStream;
@@ -56,6 +57,6 @@ public final class H2cEndpointConnections implements EndpointConnections {
             pool.add(made);
         }
         made.await(waiting);
-        loops.connect(h2.loop(), endpoint.address(), timeout, header, made, made::connectFailed);
+        loops.dialer().connect(h2.loop(), new Dial(endpoint.address(), timeout, header), made, made::connectFailed);
     }
 }

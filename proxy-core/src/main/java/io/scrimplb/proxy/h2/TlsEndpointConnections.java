@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import io.scrimplb.proxy.transport.Dial;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -96,7 +97,7 @@ public final class TlsEndpointConnections implements EndpointConnections {
         Loop loop = h2.loop();
         ChannelHandler handlers =
                 made.tls.handlers(loop, made.endpoint.address(), made.timeout, made, made::connectFailed);
-        loops.connect(loop, made.endpoint.address(), made.timeout, header, handlers, made::connectFailed);
+        loops.dialer().connect(loop, new Dial(made.endpoint.address(), made.timeout, header), handlers, made::connectFailed);
     }
 
     /** Waits for the handshake of one connection, then installs the handler for the protocol that the endpoint chose. */

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tcp;
 
+import io.scrimplb.proxy.transport.Dial;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -201,7 +202,7 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
         };
         ProxyProtocol told = to.connection().proxyProtocol();
         byte[] header = told == ProxyProtocol.NONE ? null : ProxyHeader.encode(told, ClientAddresses.of(client));
-        connecting = loops.connect(loop, endpoint.address(), connectTimeout, header, begin, cause -> {
+        connecting = loops.dialer().connect(loop, new Dial(endpoint.address(), connectTimeout, header), begin, cause -> {
             if (race.end(endpoint.state()) != null) {
                 attempt.connectFailed(endpoint, cause);
                 goOn(client, to);

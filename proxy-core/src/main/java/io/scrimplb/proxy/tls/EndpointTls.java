@@ -2,7 +2,7 @@ package io.scrimplb.proxy.tls;
 
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.socket.SocketChannel;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.scrimplb.proxy.transport.Loop;
@@ -47,9 +47,9 @@ public final class EndpointTls {
      */
     public ChannelHandler handlers(
             Loop loop, InetSocketAddress address, Duration timeout, ChannelHandler inside, Consumer<Throwable> failed) {
-        return new ChannelInitializer<SocketChannel>() {
+        return new ChannelInitializer<Channel>() {
             @Override
-            protected void initChannel(SocketChannel channel) {
+            protected void initChannel(Channel channel) {
                 String host = serverName.orElseGet(() -> address.getAddress().getHostAddress());
                 SslContext context = http1 == null ? contexts.http1() : contexts.any();
                 // The port only separates the session caches of endpoints that share a name.

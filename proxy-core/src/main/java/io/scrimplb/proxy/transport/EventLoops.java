@@ -31,7 +31,7 @@ public final class EventLoops implements AutoCloseable {
      * lower one. 64 and 128 KB are enough for a full window on a fast network. With less than 64 MB of direct memory they are
      * smaller, so that hundreds of slow readers do not use it up.
      */
-    static final WriteBufferWaterMark WATER_MARK =
+    public static final WriteBufferWaterMark WATER_MARK =
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     /**
@@ -41,7 +41,6 @@ public final class EventLoops implements AutoCloseable {
      */
     public static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
 
-    private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
     private static final Logger log = LoggerFactory.getLogger(EventLoops.class);
 
@@ -49,11 +48,12 @@ public final class EventLoops implements AutoCloseable {
     private final LastingLoops group;
     private final List<Loop> loops;
     private final HeldMemory held;
-    private final AtomicLong shortageLoggedNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
+    private final Dialer dialer;
 
     EventLoops(SocketApi api, int count, KernelPipes pipes) {
         this.api = api;
         this.group = new LastingLoops(count, new DefaultThreadFactory("scrimp-loop", true), api.ioHandlers());
+        this.dialer = new Dialer(api);
         this.held = new HeldMemory(count);
         List<Loop> made = new ArrayList<>(count);
         for (EventExecutor executor : group) {
@@ -111,64 +111,9 @@ public final class EventLoops implements AutoCloseable {
         return held;
     }
 
-    /**
-     * Prepares connections to endpoints on a loop. A failed write does not close the channel: an endpoint that refuses a body
-     * has often sent its response before it stopped reading. Netty disables Nagle's algorithm by default.
-     */
-    Bootstrap client(Loop loop, Duration connectTimeout) {
-        return new Bootstrap()
-                .group(loop.executor())
-                .channel(api.client())
-                .option(ChannelOption.AUTO_CLOSE, false)
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
-                        Math.max(1, Math.min(connectTimeout.toMillis(), 600_000)))
-                .option(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
-                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, WATER_MARK);
-    }
-
-    /**
-     * Connects to an endpoint.
-     *
-     * @param header PROXY header to send first; null for none
-     * @param handler is told when the connection is made
-     * @param failed is told on the loop why the connection failed
-     */
-    public ChannelFuture connect(
-            Loop loop,
-            InetSocketAddress endpoint,
-            Duration timeout,
-            byte @Nullable [] header,
-            ChannelHandler handler,
-            Consumer<Throwable> failed) {
-        ChannelHandler first = handler;
-        if (header != null) {
-            first = new ChannelInitializer<Channel>() {
-                @Override
-                protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(new ProxyHeaderWriter(header), handler);
-                }
-            };
-        }
-        ChannelFuture connecting = client(loop, timeout).handler(first).connect(endpoint);
-        loop.listen(connecting, done -> {
-            loop.tick();
-            Throwable cause = done.cause();
-            if (cause != null) {
-                logShortage(endpoint, cause);
-                failed.accept(cause);
-            }
-        });
-        return connecting;
-    }
-
-    /** Logs at most once a minute what prevents connections on this machine. */
-    private void logShortage(InetSocketAddress endpoint, Throwable cause) {
-        String remedy = ConnectFailures.remedy(cause);
-        long before = shortageLoggedNanos.get();
-        long now = System.nanoTime();
-        if (remedy != null && now - before >= LOG_INTERVAL_NANOS && shortageLoggedNanos.compareAndSet(before, now)) {
-            log.warn("cannot connect to {}: {}", Endpoint.label(endpoint), remedy);
-        }
+    /** Makes the connections to endpoints. */
+    public Dialer dialer() {
+        return dialer;
     }
 
     /** Stops the loops and closes their channels. */
@@ -176,25 +121,6 @@ public final class EventLoops implements AutoCloseable {
     public void close() {
         if (group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly(3, TimeUnit.SECONDS)) {
             loops.forEach(Loop::close);
-        }
-    }
-
-    /**
-     * Sends the PROXY header at the beginning of a connection to an endpoint. Must be first in the pipeline, because the header
-     * comes before the TLS handshake.
-     */
-    private static final class ProxyHeaderWriter extends ChannelInboundHandlerAdapter {
-        private final byte[] header;
-
-        ProxyHeaderWriter(byte[] header) {
-            this.header = header;
-        }
-
-        @Override
-        public void channelActive(ChannelHandlerContext ctx) {
-            ctx.writeAndFlush(ctx.alloc().directBuffer(header.length).writeBytes(header));
-            ctx.pipeline().remove(this);
-            ctx.fireChannelActive();
         }
     }
 }

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An application refuses an upload before it has arrived. The client must see the response while it is still sending. */
 @Timeout(60)
-final class EarlyAnswerTest {
+class EarlyAnswerTest {
     private static final String CLEAR = "clear";
     private static final int UPLOAD_BYTES = 1_000_000;
     private static final int PART_BYTES = 10_000;

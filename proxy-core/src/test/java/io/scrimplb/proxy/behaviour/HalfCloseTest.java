@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A client may end its output after a request and still read the response (RFC 9112 section 9.6), as {@code nc -N} does. */
 @Timeout(60)
-final class HalfCloseTest {
+class HalfCloseTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final String GET = "GET / HTTP/1.1\r\nHost: a.test\r\n\r\n";
 

@@ -62,7 +62,7 @@ final class HealthCheckTest {
         return SpecBuilder.bare().upstream(plain.with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)));
     }
 
-    private static SpecBuilder checked(InetSocketAddress... addresses) {
+    static SpecBuilder checked(InetSocketAddress... addresses) {
         return checked(CHECK, ConnectionSpec.HTTP, addresses);
     }
 

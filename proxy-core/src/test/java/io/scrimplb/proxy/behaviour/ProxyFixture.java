@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import java.util.function.UnaryOperator;
+import io.scrimplb.proxy.tunnel.TestTunnel;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -61,6 +63,10 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     private @Nullable H2Gateway gateway;
     private boolean endpointsByHttp2;
     private final Map<InetSocketAddress, H2EndpointGateway> endpointGateways = new HashMap<>();
+    /** With {@code -Dscrimp.test.tunnel=true} every test uses a tunnel. Those that look at addresses or at sockets fail then. */
+    private boolean throughTunnel = Boolean.getBoolean("scrimp.test.tunnel");
+
+    private @Nullable TestTunnel tunnel;
     private boolean byTls;
     private final List<InetSocketAddress> secured = new ArrayList<>();
     /** The gateway's threads read it too. */
@@ -129,7 +135,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     /** Replaces clear text by TLS if the test class asks for it. */
     private List<SpecProblem> apply(ProxySpec asked) {
-        ProxySpec spec = endpointsByHttp2(asked);
+        ProxySpec spec = throughTunnel(endpointsByHttp2(asked));
         if (!byTls) {
             return server().apply(spec);
         }
@@ -208,12 +214,42 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
         if (!endpointsByHttp2) {
             return spec;
         }
+        return withEndpoints(spec, this::byHttp2, connection -> ConnectionSpec.of(EndpointProtocol.H2C));
+    }
+
+    /** Lets the proxy reach all endpoints through a tunnel. */
+    ProxyFixture throughTunnel() {
+        throughTunnel = true;
+        return this;
+    }
+
+    private ProxySpec throughTunnel(ProxySpec spec) {
+        if (!throughTunnel) {
+            return spec;
+        }
+        TestTunnel open = tunnel == null ? TestTunnel.open(server().tunnels()) : tunnel;
+        tunnel = open;
+        return withEndpoints(
+                spec,
+                endpoint -> new EndpointSpec(
+                        endpoint.member(),
+                        open.announce(endpoint.address()),
+                        endpoint.weight(),
+                        endpoint.suspected(),
+                        endpoint.leaving(),
+                        endpoint.state(),
+                        endpoint.version()),
+                UnaryOperator.identity());
+    }
+
+    private static ProxySpec withEndpoints(
+            ProxySpec spec, UnaryOperator<EndpointSpec> endpoint, UnaryOperator<ConnectionSpec> connection) {
         List<UpstreamSpec> upstreams = spec.upstreams().stream()
                 .map(upstream -> new UpstreamSpec(
                         upstream.name(),
                         upstream.policy(),
-                        upstream.endpoints().stream().map(this::byHttp2).toList(),
-                        ConnectionSpec.of(EndpointProtocol.H2C),
+                        upstream.endpoints().stream().map(endpoint).toList(),
+                        connection.apply(upstream.connection()),
                         upstream.health(),
                         upstream.queue(),
                         upstream.filters(),
@@ -289,6 +325,9 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
             awaitNothingInFlight();
         } finally {
             server = null;
+            if (tunnel != null) {
+                tunnel.close();
+            }
         }
     }
 }

@@ -1,0 +1,181 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.JoinToken;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Backends that load balancers cannot reach. The full sizes: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
+ */
+@Timeout(600)
+class TunnelIT {
+    private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", 40) * 1_000_000;
+
+    /** By default long enough for the cluster to drop the backend. */
+    private static final Duration OUTAGE = Duration.ofSeconds(Long.getLong("scrimp.test.outage-seconds", 4));
+
+    private static final String SHOP = "shop=8081,shop.test@8080";
+    private static final int ROUTER = 9;
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private final ClusterSecret secret = ClusterSecret.generate();
+    private Fabric fabric;
+
+    @BeforeEach
+    void lay() throws Exception {
+        fabric = rig.closing(Fabric.createOrSkip(Fabric.PUBLIC));
+        rig.installed("nft", "nftables", directory, Map.of(), "--version").awaitExit();
+        publicHost("lb1", 1);
+    }
+
+    private void publicHost(String host, int number) throws Exception {
+        fabric.host(host, number);
+        fabric.output(host, "ip", "route", "add", "default", "dev", "eth0");
+    }
+
+    private Scrimp loadBalancer(String host, String... flags) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("lb"));
+        arguments.addAll(List.of(flags));
+        Scrimp started = rig.scrimp(arguments.toArray(String[]::new))
+                .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
+                // A busy machine takes longer to restart a backend than requests wait by default.
+                .environment("SCRIMP_LOAD_BALANCER_CONFIG_QUEUE_TIMEOUT", "30s")
+                .environment("STATE_DIRECTORY", directory.resolve(host).toString())
+                .under(fabric.on(host))
+                .start();
+        started.awaitLog("load balancer ready");
+        return started;
+    }
+
+    private Scrimp backend(String host, String mode) throws IOException {
+        JoinToken token = JoinToken.create(
+                secret, Role.BACKEND, new Claims(List.of(), List.of(new PortRange(8080, 8500))), Instant.now().plusSeconds(3_600));
+        return rig.scrimp("backend", "--join", fabric.address(1), mode, "--app", SHOP, "--app", "db=5432/tcp@8500")
+                .environment("SCRIMP_JOIN_TOKEN", token.reveal())
+                .under(fabric.on(host))
+                .start();
+    }
+
+    private String page(String from, int loadBalancer, int seconds) throws Exception {
+        return fabric.output(
+                from, "curl", "-s", "-m", "" + seconds, "-H", "Host: shop.test", fabric.address(loadBalancer) + ":8080");
+    }
+
+    private Duration served(int... loadBalancers) {
+        return Waiting.until("the shop answers", () -> {
+            for (int loadBalancer : loadBalancers) {
+                if (!page("client", loadBalancer, 1).equals("hello " + fabric.address(20))) {
+                    return false;
+                }
+            }
+            return true;
+        });
+    }
+
+    private String status(String host) throws Exception {
+        return fabric.output(host, "curl", "-s", "-m", "10", "127.0.0.1:9494/api/v1/status");
+    }
+
+    private String metrics(String host, int port) throws Exception {
+        return fabric.output(host, "curl", "-s", "-m", "10", "127.0.0.1:" + port + "/metrics");
+    }
+
+    @Test
+    void aMachineBehindNatIsServedLikeAnyOtherAndComesBackByItself() throws Exception {
+        publicHost("lb2", 2);
+        publicHost("client", 20);
+        fabric.host("router", ROUTER);
+        fabric.behindNat("home", "router");
+        rig.applications(HomeServer.class, fabric, "home", "127.0.0.1", "8081");
+        Scrimp first = loadBalancer("lb1");
+        Scrimp backend = backend("home", "--tunnel");
+        served(1);
+
+        Scrimp second = loadBalancer("lb2", "--join", fabric.address(1));
+        Figures.tell("a new load balancer serves through a tunnel after", served(2));
+
+        Scrimp visitor = rig.main(HomeServer.Visitor.class, fabric, "lb1", "8080", "shop.test", "" + BODY_BYTES);
+        assertThat(visitor.awaitExit(Duration.ofMinutes(5))).isZero();
+        assertThat(visitor.stdout()).hasSize(3).allMatch(line -> line.contains(" whole"));
+        Figures.tell("through a tunnel", String.join("; ", visitor.stdout()));
+        //PG
+
+        fabric.flushNat("router", ROUTER);
+        Figures.tell("served again after the NAT forgot its table", served(1, 2));
+
+        fabric.unplug("router");
+        long cut = System.nanoTime();
+        Waiting.until(
+                "the backend is missed",
+                OUTAGE.plus(Scrimp.PATIENCE),
+                () -> Figures.since(cut).compareTo(OUTAGE) > 0 && status("lb1").contains("\"away\""));
+        fabric.plug("router");
+        Figures.tell("served again after " + Figures.since(cut).toSeconds() + " s without a network", served(1, 2));
+
+        second.kill();
+        second.awaitExit();
+        loadBalancer("lb2", "--join", fabric.address(1));
+        Figures.tell("served again after the restart of a load balancer", served(2));
+
+        Waiting.until("both tunnels are open", () -> metrics("home", 9495).contains("scrimp_tunnels 2"));
+        Scrimp visitors = steadyVisitor();
+        loadBalancer("lb1", "--replace");
+        assertThat(first.awaitExit()).isZero();
+        backend.term();
+        assertThat(backend.awaitExit()).isZero();
+        backend("home", "--tunnel");
+        served(1, 2);
+        visitors.say("stop");
+        assertThat(visitors.awaitExit()).isZero();
+        Figures.tell("requests while the load balancer is replaced and the backend restarts", "" + visitors.stdout().size());
+        assertThat(visitors.stdout()).isNotEmpty().containsOnly("200");
+    }
+
+    private Scrimp steadyVisitor() throws IOException {
+        Scrimp visitors = rig.main(HomeServer.SteadyVisitor.class, fabric, "lb1", "8080", "shop.test");
+        visitors.awaitStdout(line -> true, "a status");
+        return visitors;
+    }
+
+    @Test
+    void autoGoesDirectWhileThatWorks() throws Exception {
+        publicHost("host", 11);
+        publicHost("client", 20);
+        rig.applications(HomeServer.class, fabric, "host", "0.0.0.0", "8081");
+        Scrimp lb = loadBalancer("lb1");
+        backend("host", "--tunnel=auto");
+
+        lb.awaitLog("the backend at " + fabric.address(11) + " is reached directly now");
+        Waiting.until("the endpoint is direct", () -> status("lb1").contains(fabric.address(11) + ":8081"));
+        served(1);
+
+        fabric.output(
+                "host",
+                "nft",
+                "add table filter; add chain filter in { type filter hook input priority 0; };"
+                        + " add rule filter in iifname eth0 tcp dport 8081 reject with tcp reset");
+        Figures.tell("auto changes to the tunnel after", served(1));
+        lb.awaitLog("is reached through its tunnel now");
+    }
+}

@@ -1,0 +1,27 @@
+package io.scrimplb.membership;
+
+import io.netty.channel.Channel;
+import java.net.InetSocketAddress;
+import java.util.function.BiConsumer;
+
+/**
+ * Connections from a backend to the cluster port of a load balancer that carry something else than the cluster's messages. The two sides
+ * prove who they are as members do; ALPN tells the two kinds apart. Thread-safe.
+ */
+public interface TunnelPort {
+    /**
+     * For a load balancer: accepts tunnels from now on.
+     *
+     * @param nativeTls whether BoringSSL may be used
+     * @param taker gets the {@link Member#id} that a connection has proved, and the connection: of the JDK's transport (NIO), registered with
+     *     no event loop, not reading, with TLS as its only handler. A proof does not mean that the member is in the cluster, or that its
+     *     token is still valid. Must not block
+     */
+    void accept(boolean nativeTls, BiConsumer<String, Channel> taker);
+
+    /** For a backend: where to connect to a load balancer. That is not always the address that it advertises. */
+    InetSocketAddress addressOf(Member loadBalancer);
+
+    /** For a backend: adds TLS to a channel that is about to connect. Nothing passes it unless the other side has the cluster secret. */
+    void secure(Channel channel);
+}

@@ -1,0 +1,121 @@
+package io.scrimplb.membership.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.ssl.SslClientHelloHandler;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.util.concurrent.Future;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelPort;
+import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.VerifiedMember;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.UUID;
+import java.util.function.BiConsumer;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Tunnels at the cluster port. Until its handshake is over, a tunnel is a new connection like any other, under the same limits for
+ * strangers. Then it leaves the cluster's event loop, where its traffic would delay heartbeats. Thread-safe.
+ */
+final class Tunnels implements TunnelPort {
+    /** Name in ALPN. */
+    static final String PROTOCOL = "scrimp-tunnel";
+
+    private record Taker(boolean nativeTls, BiConsumer<String, Channel> tunnels) {}
+
+    private final Credentials credentials;
+    private final TlsHandshakes handshakes;
+    private final Connections connections;
+    private volatile @Nullable Taker taker;
+
+    Tunnels(Credentials credentials, TlsHandshakes handshakes, Connections connections) {
+        this.credentials = credentials;
+        this.handshakes = handshakes;
+        this.connections = connections;
+    }
+
+    @Override
+    public void accept(boolean nativeTls, BiConsumer<String, Channel> tunnels) {
+        taker = new Taker(nativeTls, tunnels);
+    }
+
+    @Override
+    public InetSocketAddress addressOf(Member loadBalancer) {
+        MemberConnection open = connections.with(UUID.fromString(loadBalancer.id()));
+        InetSocketAddress dialled = open == null ? null : open.target();
+        return dialled == null ? loadBalancer.address() : dialled;
+    }
+
+    @Override
+    public void secure(Channel channel) {
+        try {
+            TunnelTls.addClient(credentials, channel);
+        } catch (SSLException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** The first handler for TLS on a connection that was accepted. */
+    ChannelHandler server() {
+        return new EngineChoice();
+    }
+
+    /** Passes on a connection that has chosen {@link #PROTOCOL}. On the event loop. */
+    void proved(MemberConnection connection, Channel channel, VerifiedMember proof) {
+        Taker to = taker;
+        // Later, because the handlers are in the middle of a read.
+        channel.config().setAutoRead(false);
+        channel.eventLoop().execute(() -> {
+            if (to == null || !connection.detach()) {
+                channel.close();
+                return;
+            }
+            for (ChannelHandler handler : List.copyOf(channel.pipeline().toMap().values())) {
+                if (!(handler instanceof SslHandler)) {
+                    channel.pipeline().remove(handler);
+                }
+            }
+            channel.config().<ReadSizes>getRecvByteBufAllocator().forBulk();
+            String member = MemberAddress.id(proof.memberId(), Role.BACKEND).toString();
+            // Netty tells the handlers of the old loop in a task, which has to come first.
+            channel.deregister().addListener(done -> channel.eventLoop().execute(() -> to.tunnels().accept(member, channel)));
+        });
+    }
+
+    /** Chooses the TLS library by the client's first message. A wrong choice makes ALPN fail, nothing worse, so a search is enough. */
+    private final class EngineChoice extends SslClientHelloHandler<Boolean> {
+        EngineChoice() {
+            super(ProtocolDetector.MAX_BYTES);
+        }
+
+        @Override
+        protected Future<Boolean> lookup(ChannelHandlerContext ctx, @Nullable ByteBuf hello) {
+            ByteBuf name = Unpooled.wrappedBuffer(PROTOCOL.getBytes(StandardCharsets.US_ASCII));
+            return ctx.executor().newSucceededFuture(hello != null && ByteBufUtil.indexOf(name, hello) >= 0);
+        }
+
+        @Override
+        protected void onLookupComplete(ChannelHandlerContext ctx, Future<Boolean> tunnel) throws SSLException {
+            Taker to = taker;
+            if (!tunnel.getNow()) {
+                ctx.pipeline().replace(this, TlsHandshakes.HANDLER, handshakes.server());
+            } else if (to != null) {
+                SslHandler tls = handshakes.server(TunnelTls.server(credentials, to.nativeTls()));
+                ctx.pipeline().replace(this, TlsHandshakes.HANDLER, tls);
+            } else {
+                // Nobody's fault, so without a word: a backend may see a load balancer before that has finished its start.
+                ctx.close();
+            }
+        }
+    }
+}

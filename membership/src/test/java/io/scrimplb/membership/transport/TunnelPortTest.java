@@ -1,0 +1,138 @@
+package io.scrimplb.membership.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SimpleChannelInboundHandler;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.MembershipSpec;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.membership.trust.JoinToken;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Who gets a tunnel through the cluster port, and to whom a backend opens one. */
+@Timeout(60)
+final class TunnelPortTest {
+    private final ClusterSecret secret = ClusterSecret.generate();
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final List<MemberNetwork> networks = new ArrayList<>();
+    private final List<String> accepted = new CopyOnWriteArrayList<>();
+
+    @AfterEach
+    void close() {
+        networks.forEach(MemberNetwork::close);
+        loop.shutdownGracefully(0, 1, TimeUnit.SECONDS);
+    }
+
+    private Credentials token() {
+        return Credentials.of(JoinToken.create(
+                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plusSeconds(600)));
+    }
+
+    private MemberNetwork member(Role role, Credentials credentials) throws Exception {
+        MembershipSpec spec = new MembershipSpec("test", role, "one", InetAddress.getLoopbackAddress(), 0, 0, null, 0);
+        MemberNetwork network = MemberNetwork.open(spec, credentials, ProtocolVersions.OWN);
+        networks.add(network);
+        return network;
+    }
+
+    /** It greets each tunnel with the id that it has proved. */
+    private MemberNetwork accepting(Credentials credentials) throws Exception {
+        MemberNetwork network = member(Role.LOAD_BALANCER, credentials);
+        network.tunnels().orElseThrow().accept(true, (member, channel) -> {
+            accepted.add(member);
+            loop.register(channel)
+                    .addListener(done -> channel.writeAndFlush(Unpooled.copiedBuffer(member, StandardCharsets.UTF_8)));
+        });
+        return network;
+    }
+
+    /** What arrives through a tunnel, or why there is none. */
+    private String dial(MemberNetwork backend, MemberNetwork to) throws Exception {
+        CompletableFuture<String> got = new CompletableFuture<>();
+        new Bootstrap()
+                .group(loop)
+                .channel(NioSocketChannel.class)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        backend.tunnels().orElseThrow().secure(channel);
+                        channel.pipeline().addLast(new SimpleChannelInboundHandler<ByteBuf>() {
+                            @Override
+                            protected void channelRead0(ChannelHandlerContext ctx, ByteBuf bytes) {
+                                got.complete(bytes.toString(StandardCharsets.UTF_8));
+                            }
+
+                            @Override
+                            public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                                got.complete("refused: " + cause.getMessage());
+                            }
+
+                            @Override
+                            public void channelInactive(ChannelHandlerContext ctx) {
+                                got.complete("refused: closed");
+                            }
+                        });
+                    }
+                })
+                .connect(to.advertised());
+        return got.get();
+    }
+
+    @Test
+    void aTunnelBelongsToTheMemberThatProvedItself() throws Exception {
+        MemberNetwork backend = member(Role.BACKEND, token());
+
+        assertThat(dial(backend, accepting(Credentials.of(secret, null))))
+                .isEqualTo(MemberAddress.id(backend.address()));
+    }
+
+    @Test
+    void bothSecretsWorkWhileTheSecretChanges() throws Exception {
+        MemberNetwork backend = member(Role.BACKEND, Credentials.of(secret, null));
+
+        assertThat(dial(backend, accepting(Credentials.of(ClusterSecret.generate(), secret))))
+                .isEqualTo(MemberAddress.id(backend.address()));
+    }
+
+    @Test
+    void anotherSecretGetsNoTunnel() throws Exception {
+        MemberNetwork stranger = member(Role.BACKEND, Credentials.of(ClusterSecret.generate(), null));
+
+        assertThat(dial(stranger, accepting(Credentials.of(secret, null)))).startsWith("refused: the handshake failed");
+        assertThat(accepted).isEmpty();
+    }
+
+    @Test
+    void aBackendOpensNoTunnelToTheHolderOfAToken() throws Exception {
+        assertThat(dial(member(Role.BACKEND, Credentials.of(secret, null)), accepting(token())))
+                .isEqualTo("refused: it is no load balancer of this cluster");
+    }
+
+    @Test
+    void aMemberThatAcceptsNoTunnelsRefusesThem() throws Exception {
+        assertThat(dial(member(Role.BACKEND, token()), member(Role.BACKEND, Credentials.of(secret, null))))
+                .startsWith("refused");
+    }
+}

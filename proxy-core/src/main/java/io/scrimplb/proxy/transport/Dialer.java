@@ -1,0 +1,148 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFactory;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The one place where endpoints are connected to: by a socket, or through a tunnel if the address is a {@link TunnelAddress}. Callers
+ * get a channel that behaves the same either way. Thread-safe.
+ */
+public final class Dialer {
+    /** The tunnels of a proxy. Its channels connect to a {@link TunnelAddress}. Thread-safe. */
+    public interface Tunnels extends ChannelFactory<Channel> {
+        /** Whether a tunnel leads to this host now. */
+        boolean isOpen(InetAddress host);
+    }
+
+    /** An event on a connection to an endpoint. */
+    public enum Event {
+        /** Its tunnel ends soon. It should finish its requests, and get no others. */
+        GOING_AWAY
+    }
+
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long MAX_TIMEOUT_MILLIS = 600_000;
+    private static final Logger log = LoggerFactory.getLogger(Dialer.class);
+
+    private final SocketApi api;
+    private final AtomicLong shortageLoggedNanos = new AtomicLong(System.nanoTime() - LOG_INTERVAL_NANOS);
+    private volatile @Nullable Tunnels tunnels;
+
+    Dialer(SocketApi api) {
+        this.api = api;
+    }
+
+    /** Sets the tunnels. Without them, a tunnel's address is one like any other, to which no route leads. */
+    public void use(Tunnels these) {
+        tunnels = these;
+    }
+
+    /** Whether the endpoint is behind a tunnel that is down. Then nobody knows how it is. */
+    public boolean lacksTunnel(InetSocketAddress endpoint) {
+        Tunnels through = tunnelsTo(endpoint);
+        return through != null && !through.isOpen(endpoint.getAddress());
+    }
+
+    private @Nullable Tunnels tunnelsTo(InetSocketAddress endpoint) {
+        return TunnelAddress.is(endpoint.getAddress()) ? tunnels : null;
+    }
+
+    /**
+     * Connects to an endpoint.
+     *
+     * @param handler is told when the connection is made
+     * @param failed is told on the loop why the connection failed
+     */
+    public ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
+        ChannelHandler first = handler;
+        byte[] header = dial.header();
+        if (header != null) {
+            first = new ChannelInitializer<Channel>() {
+                @Override
+                protected void initChannel(Channel channel) {
+                    channel.pipeline().addLast(new ProxyHeaderWriter(header), handler);
+                }
+            };
+        }
+        Tunnels through = tunnelsTo(dial.endpoint());
+        Bootstrap client = through == null
+                ? sockets(loop, dial.timeout())
+                : common(loop, dial.timeout()).channelFactory(through);
+        ChannelFuture connecting = client.handler(first).connect(dial.endpoint());
+        loop.listen(connecting, done -> {
+            loop.tick();
+            Throwable cause = done.cause();
+            if (cause != null) {
+                logShortage(dial.endpoint(), cause);
+                failed.accept(cause);
+            }
+        });
+        return connecting;
+    }
+
+    /**
+     * Prepares sockets to endpoints on a loop. A failed write does not close the channel: an endpoint that refuses a body has often sent
+     * its response before it stopped reading. Netty disables Nagle's algorithm by default.
+     */
+    Bootstrap sockets(Loop loop, Duration timeout) {
+        return common(loop, timeout)
+                .channel(api.client())
+                .option(ChannelOption.AUTO_CLOSE, false)
+                .option(ChannelOption.SO_RCVBUF, EventLoops.RECEIVE_BUFFER_BYTES);
+    }
+
+    private static Bootstrap common(Loop loop, Duration timeout) {
+        return new Bootstrap()
+                .group(loop.executor())
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
+                        Math.max(1, Math.min(timeout.toMillis(), MAX_TIMEOUT_MILLIS)))
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, EventLoops.WATER_MARK);
+    }
+
+    /** Logs at most once a minute what prevents connections on this machine. */
+    private void logShortage(InetSocketAddress endpoint, Throwable cause) {
+        String remedy = ConnectFailures.remedy(cause);
+        long before = shortageLoggedNanos.get();
+        long now = System.nanoTime();
+        if (remedy != null && now - before >= LOG_INTERVAL_NANOS && shortageLoggedNanos.compareAndSet(before, now)) {
+            log.warn("cannot connect to {}: {}", Endpoint.label(endpoint), remedy);
+        }
+    }
+
+    /**
+     * Sends the PROXY header at the beginning of a connection to an endpoint. Must be first in the pipeline, because the header
+     * comes before the TLS handshake.
+     */
+    private static final class ProxyHeaderWriter extends ChannelInboundHandlerAdapter {
+        private final byte[] header;
+
+        ProxyHeaderWriter(byte[] header) {
+            this.header = header;
+        }
+
+        @Override
+        public void channelActive(ChannelHandlerContext ctx) {
+            ctx.writeAndFlush(ctx.alloc().directBuffer(header.length).writeBytes(header));
+            ctx.pipeline().remove(this);
+            ctx.fireChannelActive();
+        }
+    }
+}

@@ -1,0 +1,185 @@
+package io.scrimplb.proxy.tunnel;
+
+import java.util.function.BooleanSupplier;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.scrimplb.proxy.transport.ByteRelay;
+import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.Dial;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.Loop;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.function.IntFunction;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/** A connection of a tunnel at the backend, which connects each stream to an application. Used on the thread of the tunnels. */
+final class AgentConnection extends TunnelConnection {
+    /** What a load balancer writes before the port. It cannot name a host. */
+    static final String HOST = "localhost:";
+
+    static final String CONNECTED = "200";
+
+    private static final Pattern AUTHORITY = Pattern.compile(HOST + "([0-9]{1,5})");
+
+    /** Only for the time of a round trip; the load balancer's pings keep the connection alive. */
+    private static final int PING_TICKS = 20;
+
+    /** For each address of an application. */
+    private static final Duration CONNECT = Duration.ofSeconds(3);
+
+    /** The load balancer counts the bytes, and ends idle connections. */
+    private static final ByteRelay.Events UNCOUNTED = new ByteRelay.Events() {
+        @Override
+        public void received(int bytes) {}
+
+        @Override
+        public void sent(int bytes) {}
+
+        @Override
+        public void ended(ByteRelay.Ending ending) {}
+    };
+
+    private final EventLoops loops;
+    private final Loop loop;
+    private final IntFunction<List<InetSocketAddress>> applications;
+    private final BooleanSupplier full;
+    private final Runnable changed;
+    private boolean goneAway;
+
+    /**
+     * @param applications see {@link TunnelAgent#TunnelAgent}
+     * @param full whether this process has too many streams
+     * @param changed runs when the load balancer says that it stops
+     */
+    AgentConnection(
+            Channel channel,
+            int slot,
+            EventLoops loops,
+            StreamWindow.Budget budget,
+            IntFunction<List<InetSocketAddress>> applications,
+            BooleanSupplier full,
+            Runnable changed) {
+        super(channel, true, settingsOf(slot), PING_TICKS, budget);
+        this.loops = loops;
+        this.loop = loops.loops().get(0);
+        this.applications = applications;
+        this.full = full;
+        this.changed = changed;
+    }
+
+    private static Http2Settings settingsOf(int slot) {
+        Http2Settings settings = new Http2Settings().maxConcurrentStreams(MAX_STREAMS);
+        settings.put(SLOT_SETTING, Long.valueOf(slot));
+        return settings;
+    }
+
+    /** Whether the load balancer will go on to use it, as far as is known. */
+    boolean isGood() {
+        return channel.isActive() && !goneAway && !isDoubtful();
+    }
+
+    @Override
+    void settings(Http2Settings theirs) {}
+
+    @Override
+    void goneAway() {
+        goneAway = true;
+        changed.run();
+    }
+
+    @Override
+    void head(int streamId, Http2Headers head) {
+        if (streams().containsKey(streamId)) {
+            return;
+        }
+        if (full.getAsBoolean()) {
+            connect(streamId, List.of(), Refusal.FULL);
+            return;
+        }
+        Matcher authority = AUTHORITY.matcher(String.valueOf(head.authority()));
+        List<InetSocketAddress> addresses = "CONNECT".equals(String.valueOf(head.method())) && authority.matches()
+                ? applications.apply(Integer.parseInt(authority.group(1)))
+                : List.of();
+        connect(streamId, addresses, Refusal.NOT_ANNOUNCED);
+    }
+
+    /** Tries one address after the other. */
+    private void connect(int streamId, List<InetSocketAddress> addresses, Refusal otherwise) {
+        if (wanted(streamId) == null) {
+            return;
+        }
+        if (addresses.isEmpty()) {
+            writeHead(streamId, new DefaultHttp2Headers().status(otherwise.status), true);
+            return;
+        }
+        loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId), cause -> {
+            // An address that this host lacks, such as ::1, must not hide that another one refused.
+            boolean silent = otherwise != Refusal.REFUSED && ConnectFailures.isSilent(cause);
+            connect(streamId, addresses.subList(1, addresses.size()), silent ? Refusal.SILENT : Refusal.REFUSED);
+        });
+    }
+
+    /** Null if the load balancer has given up. */
+    private @Nullable Http2Stream wanted(int streamId) {
+        return channel.isActive() ? codec.connection().stream(streamId) : null;
+    }
+
+    private void join(Http2Stream stream, Channel application) {
+        StreamChannel client = new StreamChannel((made, to) -> {
+            TunnelStream own = new TunnelStream(made, loop.executor());
+            add(own, stream);
+            writeHead(stream.id(), new DefaultHttp2Headers().status(CONNECTED), false);
+            own.connected();
+            return own;
+        });
+        client.config().setWriteBufferWaterMark(EventLoops.WATER_MARK);
+        // The relay turns both on. What arrives before must neither be lost nor close a channel.
+        for (Channel side : List.of(client, application)) {
+            side.config().setAutoRead(false);
+            side.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
+        }
+        loop.executor().register(client);
+        client.connect(application.remoteAddress()).addListener(done -> new ByteRelay(
+                        loop, client, application, Long.MAX_VALUE, UNCOUNTED)
+                .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER));
+    }
+
+    /** First in the pipeline of a connection to an application. */
+    private final class Application extends ChannelInboundHandlerAdapter {
+        private final int streamId;
+
+        Application(int streamId) {
+            this.streamId = streamId;
+        }
+
+        @Override
+        public void channelActive(ChannelHandlerContext ctx) {
+            Http2Stream stream = wanted(streamId);
+            if (stream == null) {
+                ctx.close();
+            } else {
+                join(stream, ctx.channel());
+            }
+        }
+
+        /** An application that refuses an upload may have answered before it stopped reading, so a failed write ends nothing. */
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            boolean writeFailed = ctx.channel().isActive() && ctx.channel().unsafe().outboundBuffer() == null;
+            if (!writeFailed) {
+                ctx.fireExceptionCaught(cause);
+            }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+package io.scrimplb.proxy.tunnel;
+
+import io.netty.channel.Channel;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Settings;
+import io.netty.handler.codec.http2.Http2Stream;
+import java.net.ConnectException;
+import java.util.function.Consumer;
+
+/** A connection of a tunnel at the load balancer, which opens the streams. Used on the thread of the tunnels. */
+final class HubConnection extends TunnelConnection {
+    private static final int PING_TICKS = 2;
+
+    /** From this stream id on, the backend is asked for another connection, long before the ids run out. */
+    private static final int MANY_STREAMS = 1 << 30;
+
+    private final Consumer<HubConnection> changed;
+    private int slot = -1;
+    private boolean retired;
+
+    /** @param changed is told when the connection is ready, and when it takes no new streams any more */
+    HubConnection(Channel channel, StreamWindow.Budget budget, Consumer<HubConnection> changed) {
+        super(channel, false, new Http2Settings().pushEnabled(false).maxConcurrentStreams(0), PING_TICKS, budget);
+        this.changed = changed;
+    }
+
+    /** Which connection of its backend this is; -1 before it has said so. */
+    int slot() {
+        return slot;
+    }
+
+    /** Whether the backend wants new streams here. */
+    boolean isReady() {
+        return slot >= 0 && !retired && channel.isActive();
+    }
+
+    boolean hasRoom() {
+        return isReady() && streams().size() < MAX_STREAMS && own().canOpenStream();
+    }
+
+    /** A new stream goes to the connection with the least. So small requests avoid one that carries a download. */
+    long load() {
+        return isDoubtful() ? Long.MAX_VALUE : streams().size() + recentBytes() / StreamWindow.FIRST_BYTES;
+    }
+
+    /** Asks the backend to connect a stream to one of its ports. There has to be room. */
+    void open(TunnelStream stream, int port) {
+        int id = own().incrementAndGetNextStreamId();
+        writeHead(id, new DefaultHttp2Headers().method("CONNECT").authority(AgentConnection.HOST + port), false);
+        Http2Stream opened = codec.connection().stream(id);
+        if (opened == null) {
+            stream.ended(Refusal.full(), true);
+        } else {
+            add(stream, opened);
+        }
+        if (id >= MANY_STREAMS) {
+            goAway();
+        }
+    }
+
+    private Http2Connection.Endpoint<?> own() {
+        return codec.connection().local();
+    }
+
+    /** Opens no more streams, and closes when the present ones have ended. */
+    void retire() {
+        if (!retired) {
+            retired = true;
+            streams().values().forEach(TunnelStream::goingAway);
+        }
+    }
+
+    @Override
+    void tick() {
+        super.tick();
+        if (retired && streams().isEmpty()) {
+            channel.close();
+        }
+    }
+
+    @Override
+    void settings(Http2Settings theirs) {
+        if (slot < 0) {
+            Long said = theirs.get(SLOT_SETTING);
+            if (said == null || said < 0 || said >= SLOTS) {
+                cut();
+                return;
+            }
+            slot = said.intValue();
+            changed.accept(this);
+        }
+    }
+
+    @Override
+    void head(int streamId, Http2Headers head) {
+        TunnelStream stream = streams().get(streamId);
+        if (stream == null || stream.isConnected()) {
+            return;
+        }
+        if (head.status() != null && AgentConnection.CONNECTED.contentEquals(head.status())) {
+            stream.connected();
+            if (retired) {
+                stream.goingAway();
+            }
+        } else {
+            stream.ended(Refusal.failureOf(head.status()), true);
+            abort(codec.connection().stream(streamId));
+        }
+    }
+
+    @Override
+    void goneAway() {
+        retire();
+        changed.accept(this);
+    }
+}

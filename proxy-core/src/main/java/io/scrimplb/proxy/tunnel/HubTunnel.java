@@ -1,0 +1,117 @@
+package io.scrimplb.proxy.tunnel;
+
+import java.net.InetSocketAddress;
+import java.net.InetAddress;
+import io.netty.channel.Channel;
+import java.net.ConnectException;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tunnel to one address at a load balancer: its connections, and the streams that wait for one. It outlives both the connections and
+ * the runs of its backend. Used on the thread of the tunnels.
+ */
+final class HubTunnel {
+    /** One for each slot, and those that were replaced but still carry streams. The oldest makes room. */
+    static final int MAX_CONNECTIONS = 3 * TunnelConnection.SLOTS;
+
+    private final StreamWindow.Budget budget;
+    private final List<HubConnection> connections = new ArrayList<>();
+
+    /** With their ports. Each belongs to a request, and leaves at its deadline. */
+    private final Map<TunnelStream, Integer> waiting = new LinkedHashMap<>();
+
+    private volatile int ready;
+    private volatile @Nullable InetAddress source;
+
+    HubTunnel(StreamWindow.Budget budget) {
+        this.budget = budget;
+    }
+
+    /** Connections that take new streams. Any thread. */
+    int ready() {
+        return ready;
+    }
+
+    /** Where the newest connection came from; null before the first. Any thread. */
+    @Nullable
+    InetAddress source() {
+        return source;
+    }
+
+    boolean isUnused() {
+        return connections.isEmpty() && waiting.isEmpty();
+    }
+
+    /** Takes a new connection of the backend. */
+    void add(Channel channel) {
+        if (connections.size() >= MAX_CONNECTIONS) {
+            connections.stream()
+                    .filter(old -> !old.isReady())
+                    .findFirst()
+                    .orElse(connections.get(0))
+                    .cut();
+        }
+        HubConnection connection = new HubConnection(channel, budget, this::changed);
+        connections.add(connection);
+        source = channel.remoteAddress() instanceof InetSocketAddress remote ? remote.getAddress() : null;
+        channel.closeFuture().addListener(closed -> {
+            connections.remove(connection);
+            changed(connection);
+        });
+        channel.config().setAutoRead(true);
+    }
+
+    private void changed(HubConnection connection) {
+        if (connection.isReady()) {
+            // The old one may only be slow, so its streams get their time.
+            connections.stream()
+                    .filter(old -> old != connection && old.slot() == connection.slot())
+                    .forEach(HubConnection::retire);
+        }
+        ready = (int) connections.stream().filter(HubConnection::isReady).count();
+        if (ready > 0) {
+            Map<TunnelStream, Integer> next = new LinkedHashMap<>(waiting);
+            waiting.clear();
+            next.forEach(this::open);
+        }
+    }
+
+    /** Opens a stream now, or as soon as there is a connection. */
+    void open(TunnelStream stream, int port) {
+        if (stream.isClosed()) {
+            return;
+        }
+        HubConnection best = leastLoaded();
+        if (best != null) {
+            best.open(stream, port);
+        } else if (ready > 0) {
+            stream.ended(Refusal.full(), true);
+        } else {
+            waiting.put(stream, port);
+            stream.whenAbandoned(() -> waiting.remove(stream));
+        }
+    }
+
+    private @Nullable HubConnection leastLoaded() {
+        HubConnection best = null;
+        for (HubConnection connection : connections) {
+            if (connection.hasRoom() && (best == null || connection.load() < best.load())) {
+                best = connection;
+            }
+        }
+        return best;
+    }
+
+    void goAway() {
+        connections.forEach(HubConnection::goAway);
+    }
+
+    /** Closes the connections, with their streams. */
+    void cut() {
+        List.copyOf(connections).forEach(HubConnection::cut);
+    }
+}

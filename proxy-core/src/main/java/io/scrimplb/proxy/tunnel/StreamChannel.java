@@ -1,0 +1,382 @@
+package io.scrimplb.proxy.tunnel;
+
+import io.scrimplb.proxy.transport.TunnelException;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.AbstractChannel;
+import io.netty.channel.ChannelConfig;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelMetadata;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.ConnectTimeoutException;
+import io.netty.channel.DefaultChannelConfig;
+import io.netty.channel.EventLoop;
+import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.channel.socket.DuplexChannel;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.SocketAddress;
+import java.nio.channels.ClosedChannelException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A stream of a tunnel that looks like a socket: with back-pressure, half-close, and a reset by {@code SO_LINGER} 0. What is written stays
+ * in the channel's queue until the tunnel has sent it, so the water marks and the count of held memory apply as for a socket. Used on its
+ * event loop; see {@link TunnelStream} for the other half.
+ */
+final class StreamChannel extends AbstractChannel implements DuplexChannel {
+    /** Reads are reported to the other half from this size on. Less than half a window, at which the sender is told. */
+    private static final int REPORTED_BYTES = StreamWindow.FIRST_BYTES / 4;
+
+    private static final ChannelMetadata METADATA = new ChannelMetadata(false);
+
+    private final Options options = new Options();
+    private final BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener;
+    private final Chunks unread = new Chunks();
+    private volatile boolean open = true;
+    private volatile boolean connected;
+    private @Nullable TunnelStream stream;
+    private @Nullable InetSocketAddress remote;
+    private @Nullable ChannelPromise connecting;
+    private boolean readWanted;
+    private boolean readScheduled;
+    private int unreportedBytes;
+
+    /** Buffers at the head of the queue that the other half has already. */
+    private int passedOn;
+
+    /** What follows the unread bytes: the end of the input, a failure, the end of the stream. */
+    private boolean inputEnds;
+
+    private @Nullable IOException failure;
+    private boolean streamClosed;
+    private boolean inputShutdown;
+    private boolean outputShutdown;
+
+    /** @param opener begins to open the stream when the channel connects. Called on the channel's event loop */
+    StreamChannel(BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
+        super(null);
+        this.opener = opener;
+    }
+
+    // ---- what the other half reports
+
+    void connected() {
+        ChannelPromise promise = connecting;
+        connecting = null;
+        if (promise != null && open) {
+            connected = true;
+            boolean wanted = promise.trySuccess();
+            pipeline().fireChannelActive();
+            if (!wanted) {
+                closeNow();
+            }
+        }
+    }
+
+    void received(Chunks bytes) {
+        if (open) {
+            unread.take(bytes);
+            deliver();
+        } else {
+            bytes.release();
+        }
+    }
+
+    void inputEnded() {
+        inputEnds = true;
+        deliver();
+    }
+
+    /**
+     * @param cause null if all input has arrived
+     * @param aborted whether the other side does not care for what is still unread
+     */
+    void streamClosed(@Nullable IOException cause, boolean aborted) {
+        ChannelPromise promise = connecting;
+        if (promise != null) {
+            connecting = null;
+            promise.tryFailure(cause == null ? new ClosedChannelException() : cause);
+            closeNow();
+            return;
+        }
+        streamClosed = true;
+        failure = cause;
+        if (aborted) {
+            unread.release();
+        }
+        deliver();
+    }
+
+    /** So many buffers were sent, or will never be. */
+    void written(int buffers) {
+        for (int i = 0; i < buffers; i++) {
+            // Asked again each time, because a listener may close the channel.
+            ChannelOutboundBuffer queue = unsafe().outboundBuffer();
+            if (queue == null) {
+                return;
+            }
+            passedOn--;
+            queue.remove();
+        }
+    }
+
+    // ---- reading
+
+    @Override
+    protected void doBeginRead() {
+        readWanted = true;
+        if (!readScheduled && !unread.isEmpty()) {
+            readScheduled = true;
+            // Later, because a handler is running.
+            eventLoop().execute(() -> {
+                readScheduled = false;
+                deliver();
+            });
+        }
+    }
+
+    private void deliver() {
+        boolean any = false;
+        while (open && (readWanted || options.isAutoRead())) {
+            ByteBuf next = unread.poll();
+            if (next == null) {
+                break;
+            }
+            any = true;
+            readWanted = false;
+            unreportedBytes += next.readableBytes();
+            pipeline().fireChannelRead(next);
+        }
+        if (any) {
+            pipeline().fireChannelReadComplete();
+            if (unreportedBytes >= REPORTED_BYTES && stream != null) {
+                stream.read(unreportedBytes);
+                unreportedBytes = 0;
+            }
+        }
+        if (open && unread.isEmpty()) {
+            deliverEnd();
+        }
+    }
+
+    private void deliverEnd() {
+        IOException cause = failure;
+        if (cause != null) {
+            failure = null;
+            pipeline().fireExceptionCaught(cause);
+            closeNow();
+            return;
+        }
+        if (inputEnds && !inputShutdown && options.halfCloses) {
+            inputShutdown = true;
+            pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
+        }
+        if (streamClosed || (inputEnds && !options.halfCloses)) {
+            closeNow();
+        }
+    }
+
+    // ---- writing and closing
+
+    @Override
+    protected void doWrite(ChannelOutboundBuffer queue) throws Exception {
+        TunnelStream to = stream;
+        if (to == null) {
+            throw new ClosedChannelException();
+        }
+        List<Object> flushed = new ArrayList<>(queue.size());
+        queue.forEachFlushedMessage(flushed::add);
+        if (flushed.size() > passedOn) {
+            List<ByteBuf> fresh = new ArrayList<>(flushed.size() - passedOn);
+            for (Object buffer : flushed.subList(passedOn, flushed.size())) {
+                fresh.add(((ByteBuf) buffer).retainedDuplicate());
+            }
+            passedOn = flushed.size();
+            to.write(fresh);
+        }
+    }
+
+    private void closeNow() {
+        unsafe().close(voidPromise());
+    }
+
+    @Override
+    protected void doClose() {
+        open = false;
+        unread.release();
+        ChannelPromise promise = connecting;
+        connecting = null;
+        if (promise != null) {
+            promise.tryFailure(new ClosedChannelException());
+        }
+        if (stream != null) {
+            stream.close(options.resets || !connected);
+        }
+    }
+
+    @Override
+    public ChannelFuture shutdownOutput(ChannelPromise promise) {
+        if (stream != null && !outputShutdown) {
+            outputShutdown = true;
+            stream.endOutput();
+        }
+        return promise.setSuccess();
+    }
+
+    @Override
+    public ChannelFuture shutdownOutput() {
+        return shutdownOutput(newPromise());
+    }
+
+    @Override
+    public boolean isOutputShutdown() {
+        return outputShutdown || !open;
+    }
+
+    @Override
+    public boolean isInputShutdown() {
+        return inputShutdown || !open;
+    }
+
+    @Override
+    public boolean isShutdown() {
+        return isInputShutdown() && isOutputShutdown();
+    }
+
+    @Override
+    public ChannelFuture shutdownInput(ChannelPromise promise) {
+        return promise.setFailure(new UnsupportedOperationException("HTTP/2 cannot end only the input of a stream"));
+    }
+
+    @Override
+    public ChannelFuture shutdownInput() {
+        return shutdownInput(newPromise());
+    }
+
+    @Override
+    public ChannelFuture shutdown(ChannelPromise promise) {
+        return close(promise);
+    }
+
+    @Override
+    public ChannelFuture shutdown() {
+        return close();
+    }
+
+    // ---- what every channel has
+
+    @Override
+    protected AbstractUnsafe newUnsafe() {
+        return new AbstractUnsafe() {
+            @Override
+            public void connect(SocketAddress to, @Nullable SocketAddress from, ChannelPromise promise) {
+                if (ensureOpen(promise)) {
+                    begin((InetSocketAddress) to, promise);
+                }
+            }
+        };
+    }
+
+    private void begin(InetSocketAddress to, ChannelPromise promise) {
+        remote = to;
+        connecting = promise;
+        Future<?> deadline = eventLoop()
+                .schedule(
+                        () -> promise.tryFailure(late()),
+                        options.getConnectTimeoutMillis(),
+                        TimeUnit.MILLISECONDS);
+        promise.addListener(done -> {
+            deadline.cancel(false);
+            if (!done.isSuccess()) {
+                closeNow();
+            }
+        });
+        stream = opener.apply(this, to);
+    }
+
+    /** Without a tunnel, nobody was asked. The request may then wait in the queue, as when an application restarts. */
+    private IOException late() {
+        return stream != null && stream.hasBegun()
+                ? new ConnectTimeoutException("no answer through the tunnel")
+                : new TunnelException("its tunnel is down");
+    }
+
+    @Override
+    public ChannelConfig config() {
+        return options;
+    }
+
+    @Override
+    public boolean isOpen() {
+        return open;
+    }
+
+    @Override
+    public boolean isActive() {
+        return open && connected;
+    }
+
+    @Override
+    public ChannelMetadata metadata() {
+        return METADATA;
+    }
+
+    @Override
+    protected boolean isCompatible(EventLoop loop) {
+        return true;
+    }
+
+    @Override
+    protected @Nullable SocketAddress localAddress0() {
+        return null;
+    }
+
+    @Override
+    protected @Nullable SocketAddress remoteAddress0() {
+        return remote;
+    }
+
+    @Override
+    protected void doBind(SocketAddress address) {
+        throw new UnsupportedOperationException("a stream has no address of its own");
+    }
+
+    @Override
+    protected void doDisconnect() {
+        doClose();
+    }
+
+    /** The options of sockets that mean something here. */
+    private final class Options extends DefaultChannelConfig {
+        private boolean halfCloses;
+        private boolean resets;
+
+        Options() {
+            super(StreamChannel.this);
+        }
+
+        @Override
+        public <T> boolean setOption(ChannelOption<T> option, T value) {
+            if (option == ChannelOption.ALLOW_HALF_CLOSURE) {
+                halfCloses = Boolean.TRUE.equals(value);
+            } else if (option == ChannelOption.SO_LINGER) {
+                resets = Integer.valueOf(0).equals(value);
+            } else {
+                return super.setOption(option, value);
+            }
+            return true;
+        }
+
+        @Override
+        protected void autoReadCleared() {
+            readWanted = false;
+        }
+    }
+}

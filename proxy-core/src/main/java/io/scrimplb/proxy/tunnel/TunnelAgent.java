@@ -1,0 +1,164 @@
+package io.scrimplb.proxy.tunnel;
+
+import io.netty.channel.Channel;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.Swept;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+
+/** The tunnels of a backend: one to each load balancer, made again whenever it is lost. Has one thread. Thread-safe. */
+public final class TunnelAgent implements AutoCloseable {
+    /**
+     * A tunnel is down.
+     *
+     * @param reason of the last failure, in a few words
+     */
+    public record Outage(String reason, Instant since) {}
+
+    /** Heap for one stream with its socket, and as much again for the rest of the process. */
+    private static final long STREAM_HEAP_BYTES = 8 * 1024;
+
+    private final long maxStreams;
+    private final EventLoops loops = EventLoops.single(SocketApi.NIO);
+    private final Loop loop = loops.loops().get(0);
+    private final Consumer<Channel> handshake;
+    private final IntFunction<List<InetSocketAddress>> applications;
+    private final Map<InetSocketAddress, AgentTunnel> tunnels = new ConcurrentHashMap<>();
+    private final CompletableFuture<Boolean> drained = new CompletableFuture<>();
+
+    // For the thread of the tunnels.
+    private final StreamWindow.Budget budget = new StreamWindow.Budget();
+    private final Set<AgentConnection> connections = new HashSet<>();
+    private boolean stopping;
+
+    /**
+     * @param handshake adds the handlers that encrypt to a new channel. They must pass nothing on before the other side has proved that it
+     *     is a load balancer
+     * @param applications the addresses to try, in order, for a port that a load balancer asks for. None refuses the port. This is all
+     *     that a tunnel can reach. Must not block
+     */
+    public TunnelAgent(Consumer<Channel> handshake, IntFunction<List<InetSocketAddress>> applications) {
+        this(handshake, applications, Runtime.getRuntime().maxMemory() / STREAM_HEAP_BYTES);
+    }
+
+    /** @param maxStreams over all tunnels */
+    TunnelAgent(Consumer<Channel> handshake, IntFunction<List<InetSocketAddress>> applications, long maxStreams) {
+        this.maxStreams = maxStreams;
+        this.handshake = handshake;
+        this.applications = applications;
+        loop.executor()
+                .scheduleWithFixedDelay(
+                        () -> tunnels.values().forEach(AgentTunnel::check),
+                        TunnelConnection.TICK_MILLIS,
+                        TunnelConnection.TICK_MILLIS,
+                        TimeUnit.MILLISECONDS);
+    }
+
+    /** Sets the load balancers to connect to. Connections to others stay until these close them. Returns at once. */
+    public void follow(Set<InetSocketAddress> loadBalancers) {
+        Set<InetSocketAddress> wanted = Set.copyOf(loadBalancers);
+        run(() -> keep(stopping ? Set.of() : wanted));
+    }
+
+    private void keep(Set<InetSocketAddress> wanted) {
+        tunnels.forEach((address, tunnel) -> {
+            if (!wanted.contains(address)) {
+                tunnel.stop();
+                tunnels.remove(address);
+            }
+        });
+        for (InetSocketAddress address : wanted) {
+            tunnels.computeIfAbsent(address, to -> new AgentTunnel(to, loop, handshake, this::begin))
+                    .check();
+        }
+    }
+
+    private AgentConnection begin(Channel channel, int slot, Runnable changed) {
+        AgentConnection connection = new AgentConnection(channel, slot, loops, budget, applications, this::isOverfull, changed);
+        connections.add(connection);
+        channel.closeFuture().addListener(closed -> {
+            connections.remove(connection);
+            checkDrained();
+        });
+        return connection;
+    }
+
+    /** The stream that asks is counted already. */
+    private boolean isOverfull() {
+        return connections.stream()
+                        .mapToLong(connection -> connection.codec.connection().numActiveStreams())
+                        .sum()
+                > maxStreams;
+    }
+
+    /** Why the tunnel to a load balancer is down. Empty if it is open, or not wanted. */
+    public Optional<Outage> outage(InetSocketAddress loadBalancer) {
+        return Optional.ofNullable(tunnels.get(loadBalancer)).flatMap(AgentTunnel::outage);
+    }
+
+    /** Number of load balancers to which a tunnel is open. */
+    public int count() {
+        return (int) tunnels.values().stream()
+                .filter(tunnel -> tunnel.outage().isEmpty())
+                .count();
+    }
+
+    /**
+     * Tells the load balancers to send nothing new, and waits until they have closed their tunnels.
+     *
+     * @return false if the limit was reached first
+     */
+    public boolean drain(Duration limit) {
+        run(() -> {
+            stop();
+            List.copyOf(connections).forEach(AgentConnection::goAway);
+            checkDrained();
+        });
+        return drained.completeOnTimeout(false, limit.toNanos(), TimeUnit.NANOSECONDS)
+                .join();
+    }
+
+    private void stop() {
+        stopping = true;
+        keep(Set.of());
+    }
+
+    private void checkDrained() {
+        if (stopping && connections.isEmpty()) {
+            drained.complete(true);
+        }
+    }
+
+    private void run(Runnable task) {
+        try {
+            loop.executor().execute(task);
+        } catch (RejectedExecutionException e) {
+            drained.complete(true);
+        }
+    }
+
+    /** Closes the tunnels with all that they carry. Blocks for a few seconds at most. */
+    @Override
+    public void close() {
+        run(() -> {
+            stop();
+            loop.forEachSwept(Swept::abort);
+            List.copyOf(connections).forEach(AgentConnection::cut);
+        });
+        loops.close();
+    }
+}

@@ -1,0 +1,224 @@
+package io.scrimplb.proxy.tunnel;
+
+import java.util.Optional;
+import io.netty.channel.Channel;
+import io.netty.channel.EventLoop;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.SocketApi;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The tunnels that end at a load balancer. The caller says which backend has which {@link TunnelAddress}, and hands in the connections that
+ * backends have made. A connection to an endpoint whose tunnel is down waits for it until its own deadline. The thread of the tunnels
+ * starts with the first use. Thread-safe; only {@link #close} blocks.
+ */
+public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
+    /** Connections of backends that have no address yet, because their announcement is on its way. The oldest makes room. */
+    static final int MAX_EARLY = 128;
+
+    private static final long EARLY_SECONDS = 5;
+
+    /** Between two looks for tunnels that belong to nobody. */
+    private static final long SWEEP_SECONDS = 30;
+
+    private final Map<InetAddress, HubTunnel> tunnels = new ConcurrentHashMap<>();
+
+    // For the thread of the tunnels.
+    private final Map<String, InetAddress> addresses = new HashMap<>();
+    private final Map<Channel, String> early = new LinkedHashMap<>();
+    private StreamWindow.@Nullable Budget budget;
+    private boolean goingAway;
+
+    private volatile @Nullable EventLoops thread;
+
+    /** Guarded by this. */
+    private boolean closed;
+
+    /**
+     * Gives a backend an address. If another one had it, that one loses its tunnel.
+     *
+     * @param backend as in {@link #accept}
+     */
+    public void bind(String backend, InetAddress address) {
+        run(() -> {
+            if (address.equals(addresses.get(backend))) {
+                return;
+            }
+            forget(backend);
+            if (addresses.values().remove(address)) {
+                tunnel(address).cut();
+            }
+            addresses.put(backend, address);
+            for (Channel channel : List.copyOf(early.keySet())) {
+                if (early.remove(channel, backend)) {
+                    begin(address, channel);
+                }
+            }
+        });
+    }
+
+    /** Takes the address from a backend, and closes its tunnel. */
+    public void unbind(String backend) {
+        run(() -> forget(backend));
+    }
+
+    private void forget(String backend) {
+        InetAddress address = addresses.remove(backend);
+        if (address != null) {
+            tunnel(address).cut();
+        }
+    }
+
+    /**
+     * Takes a connection that a backend has made. Nothing is read from it before the backend has an address.
+     *
+     * @param backend who it is, as the caller has verified
+     * @param channel of the JDK's transport (NIO), registered with no event loop, and not reading. Its handlers do nothing but encrypt
+     */
+    public void accept(String backend, Channel channel) {
+        boolean taken = run(() -> loop().register(channel).addListener(done -> {
+            InetAddress address = addresses.get(backend);
+            if (!done.isSuccess()) {
+                channel.unsafe().closeForcibly();
+            } else if (address != null) {
+                begin(address, channel);
+            } else {
+                keepEarly(backend, channel);
+            }
+        }));
+        if (!taken) {
+            channel.unsafe().closeForcibly();
+        }
+    }
+
+    private void keepEarly(String backend, Channel channel) {
+        if (early.size() >= MAX_EARLY) {
+            dropEarly(early.keySet().iterator().next());
+        }
+        early.put(channel, backend);
+        var deadline = loop().schedule(() -> dropEarly(channel), EARLY_SECONDS, TimeUnit.SECONDS);
+        channel.closeFuture().addListener(done -> {
+            deadline.cancel(false);
+            early.remove(channel);
+        });
+    }
+
+    private void dropEarly(Channel channel) {
+        if (early.remove(channel) != null) {
+            LingeringClose.reset(channel);
+        }
+    }
+
+    private void begin(InetAddress address, Channel channel) {
+        if (goingAway || !channel.isActive()) {
+            LingeringClose.reset(channel);
+        } else {
+            tunnel(address).add(channel);
+        }
+    }
+
+    private HubTunnel tunnel(InetAddress address) {
+        if (budget == null) {
+            budget = new StreamWindow.Budget();
+        }
+        StreamWindow.Budget shared = budget;
+        return tunnels.computeIfAbsent(address, unknown -> new HubTunnel(shared));
+    }
+
+    @Override
+    public Channel newChannel() {
+        return new StreamChannel(this::open);
+    }
+
+    private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint) {
+        TunnelStream stream = new TunnelStream(channel, task -> loop().execute(task));
+        run(() -> tunnel(endpoint.getAddress()).open(stream, endpoint.getPort()));
+        return stream;
+    }
+
+    @Override
+    public boolean isOpen(InetAddress host) {
+        HubTunnel tunnel = tunnels.get(host);
+        return tunnel != null && tunnel.ready() > 0;
+    }
+
+    /** The real address from which the tunnel to a host comes: its own, or that of a NAT. Empty while it is down. */
+    public Optional<InetAddress> source(InetAddress host) {
+        return Optional.ofNullable(tunnels.get(host))
+                .filter(tunnel -> tunnel.ready() > 0)
+                .map(HubTunnel::source);
+    }
+
+    /** Number of backends whose tunnel is open. */
+    public int count() {
+        return (int) tunnels.values().stream().filter(one -> one.ready() > 0).count();
+    }
+
+    /** Tells the backends that this load balancer stops, so that they connect to its successor. The tunnels work until {@link #close}. */
+    public void goAway() {
+        if (thread != null) {
+            run(() -> {
+                goingAway = true;
+                tunnels.values().forEach(HubTunnel::goAway);
+            });
+        }
+    }
+
+    /** Returns false if the hub is closed. */
+    private boolean run(Runnable task) {
+        try {
+            loop().execute(task);
+            return true;
+        } catch (RejectedExecutionException e) {
+            return false;
+        }
+    }
+
+    private EventLoop loop() {
+        EventLoops running = thread;
+        return (running == null ? start() : running).loops().get(0).executor();
+    }
+
+    private synchronized EventLoops start() {
+        EventLoops running = thread;
+        if (running == null) {
+            if (closed) {
+                throw new RejectedExecutionException("the tunnels are closed");
+            }
+            running = EventLoops.single(SocketApi.NIO);
+            thread = running;
+            loop().scheduleWithFixedDelay(
+                            () -> tunnels.values().removeIf(HubTunnel::isUnused),
+                            SWEEP_SECONDS,
+                            SWEEP_SECONDS,
+                            TimeUnit.SECONDS);
+        }
+        return running;
+    }
+
+    /** Closes all tunnels. Blocks for a few seconds at most. */
+    @Override
+    public void close() {
+        EventLoops running;
+        synchronized (this) {
+            closed = true;
+            running = thread;
+        }
+        if (running != null) {
+            run(() -> tunnels.values().forEach(HubTunnel::cut));
+            running.close();
+        }
+    }
+}

@@ -1,0 +1,16 @@
+/**
+ * Endpoints behind a connection that their backend made.
+ *
+ * <p>A tunnel is HTTP/2 with reversed roles: the backend ({@link io.scrimplb.proxy.tunnel.TunnelAgent}) connects, and is the server. The
+ * load balancer ({@link io.scrimplb.proxy.tunnel.TunnelHub}) accepts, and is the client. Each connection to an endpoint is one CONNECT
+ * stream (RFC 9113, 8.5) that carries the same bytes as a socket would. So the rest of the proxy needs to know nothing about tunnels.
+ *
+ * <p>{@code TunnelConnection} and {@code TunnelStream} live on the thread of the tunnels. {@code StreamChannel} is the other half of a
+ * stream, on the event loop of the request. The halves share nothing, and talk by tasks.
+ *
+ * <p>Who may open a tunnel, and its encryption, is up to the caller.
+ */
+@NullMarked
+package io.scrimplb.proxy.tunnel;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,34 @@
+package io.scrimplb.proxy.behaviour;
+
+import org.junit.jupiter.api.Nested;
+
+/** Runs behaviour tests with all endpoints behind a tunnel. */
+class TunnelSuitesTest {
+    @Nested
+    class WebSockets extends WebSocketTest {
+        {
+            proxy.throughTunnel();
+        }
+    }
+
+    @Nested
+    class Grpc extends GrpcTest {
+        {
+            proxy.throughTunnel();
+        }
+    }
+
+    @Nested
+    class HalfCloses extends HalfCloseTest {
+        {
+            proxy.throughTunnel();
+        }
+    }
+
+    @Nested
+    class EarlyAnswers extends EarlyAnswerTest {
+        {
+            proxy.throughTunnel();
+        }
+    }
+}

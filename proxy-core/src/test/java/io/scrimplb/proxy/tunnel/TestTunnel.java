@@ -1,0 +1,127 @@
+package io.scrimplb.proxy.tunnel;
+
+import static org.awaitility.Awaitility.await;
+
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** A port that passes its connections to a hub as those of one backend, and that backend. Without TLS. */
+public final class TestTunnel implements AutoCloseable {
+    public static final InetAddress HOST = TunnelAddress.of(1);
+
+    private final ServerSocketChannel port;
+    private final Map<Integer, List<InetSocketAddress>> announced = new ConcurrentHashMap<>();
+    private final List<NioSocketChannel> accepted = new CopyOnWriteArrayList<>();
+    private final List<TunnelAgent> agents = new CopyOnWriteArrayList<>();
+    private volatile TunnelHub hub;
+
+    /** Has no backend yet, and no address for one. */
+    public TestTunnel(TunnelHub hub) {
+        this.hub = hub;
+        try {
+            port = ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 500);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        Thread accepting = new Thread(this::accept, "test-tunnel");
+        accepting.setDaemon(true);
+        accepting.start();
+    }
+
+    /** With a backend whose tunnel is open. */
+    public static TestTunnel open(TunnelHub hub) {
+        TestTunnel tunnel = new TestTunnel(hub);
+        tunnel.bind();
+        tunnel.startBackend();
+        tunnel.awaitOpen();
+        return tunnel;
+    }
+
+    private void accept() {
+        try {
+            while (true) {
+                SocketChannel socket = port.accept();
+                NioSocketChannel channel = new NioSocketChannel(socket);
+                channel.config().setAutoRead(false);
+                accepted.add(channel);
+                hub.accept("backend", channel);
+            }
+        } catch (IOException closed) {
+            // The test is over.
+        }
+    }
+
+    public InetSocketAddress port() {
+        return (InetSocketAddress) port.socket().getLocalSocketAddress();
+    }
+
+    public void bind() {
+        hub.bind("backend", HOST);
+    }
+
+    /** New connections go to another load balancer, as after its restart. */
+    public void leadTo(TunnelHub next) {
+        hub = next;
+        bind();
+    }
+
+    public TunnelAgent startBackend() {
+        return startBackend(Long.MAX_VALUE, port());
+    }
+
+    /** @param to the port, or something in front of it */
+    public TunnelAgent startBackend(long maxStreams, InetSocketAddress to) {
+        TunnelAgent agent =
+                new TunnelAgent(channel -> {}, asked -> announced.getOrDefault(asked, List.of()), maxStreams);
+        agents.add(agent);
+        agent.follow(Set.of(to));
+        return agent;
+    }
+
+    public void awaitOpen() {
+        await("the tunnel to open")
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofMillis(2))
+                .atMost(Duration.ofSeconds(30))
+                .until(() -> hub.isOpen(HOST));
+    }
+
+    /** Lets the backend serve an application. Returns its address at the load balancer. */
+    public InetSocketAddress announce(InetSocketAddress application) {
+        announced.put(application.getPort(), List.of(application));
+        return new InetSocketAddress(HOST, application.getPort());
+    }
+
+    /** Connections that the load balancer has not closed. */
+    public long connections() {
+        return accepted.stream().filter(NioSocketChannel::isOpen).count();
+    }
+
+    /** Connections that were ever made. */
+    public int made() {
+        return accepted.size();
+    }
+
+    /** Closes the connections, as a failure of the network would. */
+    public void cut() {
+        accepted.stream().filter(NioSocketChannel::isRegistered).forEach(NioSocketChannel::close);
+    }
+
+    @Override
+    public void close() throws IOException {
+        agents.forEach(TunnelAgent::close);
+        port.close();
+    }
+}
