@@ -18,6 +18,7 @@ import io.scrimplb.app.store.StoreStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
@@ -92,7 +93,7 @@ public final class ConfigResources {
             case INVALID -> 422;
             case LIMIT -> 409;
             case DISK -> 507;
-            case CLOSED -> 503;
+            case CLOSED, UNAVAILABLE -> 503;
             case UNKNOWN -> 504;
         };
     }
@@ -111,6 +112,8 @@ public final class ConfigResources {
             }
         });
         StoreStatus status = store.status();
+        ObjectNode kept = json.putObject("store").put("type", status.following().isPresent() ? "postgresql" : "embedded");
+        status.following().ifPresent(following -> kept.put("way", following.way().name().toLowerCase(Locale.ROOT)).put("serial", following.serial()));
         ObjectNode loadBalancers = json.putObject("load-balancers");
         status.present().forEach(loadBalancers.putArray("present")::add);
         status.away().forEach(loadBalancers.putArray("away")::add);

@@ -26,7 +26,12 @@ final class RevisionJson {
         if (revision.id().equals(document.current().id())) {
             return "current";
         }
-        return document.conflicts().contains(revision) ? "conflict" : "replaced";
+        if (document.conflicts().contains(revision)) {
+            return "conflict";
+        }
+        // Somebody wrote it into the database, but it is not valid.
+        boolean refused = document.conflicts().isEmpty() && revision.number() > document.current().number();
+        return refused ? "refused" : "replaced";
     }
 
     /** An empty object if the document was deleted. */

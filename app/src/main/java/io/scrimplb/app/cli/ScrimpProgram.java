@@ -76,7 +76,7 @@ final class ScrimpProgram {
                         "scrimp",
                         "A load balancer that routes to applications as soon as they announce themselves.",
                         "a command is missing; use lb, backend, demo, validate, config show, secret, token create,"
-                                + " status, top, explain, drain, doctor, healthcheck or jvm-options",
+                                + " status, top, explain, drain, doctor, store, healthcheck or jvm-options",
                         "",
                         "Try it:      scrimp demo",
                         "Two hosts:   scrimp lb",
@@ -121,6 +121,7 @@ final class ScrimpProgram {
         commands.put("top", () -> new TopCommand(context).spec());
         commands.put("drain", () -> new DrainCommand(context).spec());
         commands.put("doctor", () -> new DoctorCommand(context).spec());
+        commands.put("store", () -> StoreCommand.group(context));
         commands.put("healthcheck", () -> new HealthcheckCommand(context).spec());
         commands.put("jvm-options", () -> new JvmOptionsCommand(context).spec());
         return commands;

@@ -247,6 +247,7 @@ final class ConfigChecks {
 
     private void checkLoadBalancer(Values values) {
         new TlsChecks(problems).check(values);
+        values.find(StoreSchema.STORE).ifPresent(store -> StoreSchema.check(store, problems));
         if (values.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
             problems.add(
                     values,

@@ -37,7 +37,8 @@ public record LoadBalancerConfig(
         Limits limits,
         Timeouts timeouts,
         AccessLogConfig accessLog,
-        AlertConfig alerts) {
+        AlertConfig alerts,
+        StoreConfig store) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);

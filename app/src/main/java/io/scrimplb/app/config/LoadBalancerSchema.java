@@ -256,6 +256,7 @@ final class LoadBalancerSchema {
                 TIMEOUTS,
                 ACCESS_LOG,
                 ALERTS,
+                StoreSchema.STORE,
                 GENERATOR,
                 GENERATOR_TARGET,
                 GENERATOR_STDOUT));
@@ -320,7 +321,8 @@ final class LoadBalancerSchema {
                         accessLog.need(TARGET),
                         accessLog.find(MAX_SIZE).orElse(0L),
                         accessLog.need(KEEP)),
-                AlertSchema.toConfig(values.need(ALERTS)));
+                AlertSchema.toConfig(values.need(ALERTS)),
+                StoreSchema.toConfig(values.need(StoreSchema.STORE)));
     }
 
     private static TlsConfig tls(Values values) {

@@ -151,6 +151,10 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
     /** Documents are valid or not by themselves, so only changed ones can have new problems. */
     @Override
     public List<String> newProblems(Configuration current, Configuration candidate) {
+        return problemsOfChanged(current, candidate);
+    }
+
+    static List<String> problemsOfChanged(Configuration current, Configuration candidate) {
         return SharedConfigReader.read(contents(
                         candidate, (key, document) -> !document.content().equals(current.content(key))))
                 .problems()
@@ -185,7 +189,7 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
             staticApplications();
             updatePolicy();
             log.info("configuration reloaded; changes of the cluster, the provider, the admin address, acme,"
-                    + " state-dir, the transport, the tls-engine or the access log's format need a restart");
+                    + " state-dir, the store, the transport, the tls-engine or the access log's format need a restart");
             return List.of();
         } catch (ConfigException e) {
             for (ConfigProblem problem : e.problems()) {

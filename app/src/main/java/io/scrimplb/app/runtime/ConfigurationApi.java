@@ -6,7 +6,7 @@ import io.scrimplb.app.api.EffectiveConfigResources;
 import io.scrimplb.app.api.LogLevel;
 import io.scrimplb.app.api.ProcessResources;
 import io.scrimplb.app.control.ControlLoop;
-import io.scrimplb.app.store.EmbeddedStore;
+import io.scrimplb.app.store.ConfigStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
@@ -17,7 +17,7 @@ final class ConfigurationApi {
 
     /** @param reload returns what is wrong with the configuration, one line each */
     static List<Resource> of(
-            EmbeddedStore store, ConfigInForce config, ControlLoop control, Supplier<List<String>> reload) {
+            ConfigStore store, ConfigInForce config, ControlLoop control, Supplier<List<String>> reload) {
         List<Resource> all = new ArrayList<>(new ConfigResources(store, config).resources());
         all.addAll(ProcessResources.of(new LogLevel(), reload));
         all.addAll(EffectiveConfigResources.of(

@@ -32,7 +32,7 @@ import io.scrimplb.app.registry.SavedBackend;
 import io.scrimplb.app.registry.StaticApplication;
 import io.scrimplb.app.rollout.service.RolloutService;
 import io.scrimplb.app.state.StateDirectory;
-import io.scrimplb.app.store.EmbeddedStore;
+import io.scrimplb.app.store.ClusterStore;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
@@ -81,7 +81,7 @@ public final class LoadBalancer implements RunningRole {
     private final CertificateRegistry certificates = new CertificateRegistry(Clock.systemUTC());
     private final CertificateFileWatcher certificateFiles = new CertificateFileWatcher(certificates);
     private final SavedBackends savedBackends;
-    private final EmbeddedStore store;
+    private final ClusterStore store;
     private final StoreProblems storeProblems;
     private final MissingCertificates missingCertificates;
     private final LoadBalancerStatus status;
@@ -135,7 +135,7 @@ public final class LoadBalancer implements RunningRole {
                 () -> delivery.notReady(acme),
                 this::cannotServe,
                 System::nanoTime);
-        this.store = EmbeddedStore.start(state, config, Clock.systemUTC());
+        this.store = Stores.start(loaded.config().loadBalancer(), config);
         this.storeProblems = new StoreProblems(store, Clock.systemUTC());
         store.listen(config::use);
         this.fleet = new FleetMonitor(

@@ -16,7 +16,10 @@ public interface ConfigStore extends AutoCloseable {
      */
     Saved save(Edit edit) throws StoreException;
 
-    /** The revisions of a document that are still kept, the newest first. Empty for an unknown document. Never blocks. */
+    /**
+     * The revisions of a document that are still kept, the newest first. Empty for an unknown document. May wait some seconds for a
+     * database, and has only the current revision without it. Not for event loops.
+     */
     List<Revision> history(DocumentKey key);
 
     /**

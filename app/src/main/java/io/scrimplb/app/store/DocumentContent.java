@@ -64,7 +64,7 @@ public final class DocumentContent {
      *
      * @throws IllegalArgumentException with one line for people if it is not one, or too long
      */
-    static String compact(String text) {
+    public static String compact(String text) {
         String compact = read(text).toString();
         if (compact.length() > MAX_CHARS) {
             throw new IllegalArgumentException("the document has " + compact.length()

@@ -119,15 +119,7 @@ final class DocumentTable {
     Revision prepare(Edit edit, Instant now) throws StoreException {
         Optional<DocumentHistory> history = history(edit.key());
         Optional<Revision> known = history.map(DocumentHistory::current);
-        Optional<Revision> existing =
-                known.filter(revision -> revision.content().isPresent());
-        checkExpected(edit, known, existing);
-        Optional<String> content = content(edit);
-        if (edit.comment().length() > MAX_COMMENT_CHARS || edit.author().length() > MAX_AUTHOR_CHARS) {
-            throw new StoreException(
-                    StoreException.Kind.INVALID,
-                    "the comment is too long; " + MAX_COMMENT_CHARS + " characters are allowed");
-        }
+        Optional<String> content = edit.checkedContent(known);
         if (edit.decides().isEmpty()) {
             if (known.isPresent() && known.get().content().equals(content)) {
                 return known.get();
@@ -146,31 +138,6 @@ final class DocumentTable {
                             edit.key() + " has no conflict " + decided + "; somebody may have decided it")));
         }
         return Revision.of(edit.key(), parents, content, edit.author(), now, edit.comment());
-    }
-
-    private static void checkExpected(Edit edit, Optional<Revision> known, Optional<Revision> existing)
-            throws StoreException {
-        if (edit.expected().isEmpty()) {
-            return;
-        }
-        String expected = edit.expected().get();
-        if (expected.equals(Edit.NO_DOCUMENT)) {
-            if (existing.isPresent()) {
-                throw StoreException.changed(existing.get());
-            }
-        } else if (known.isEmpty()) {
-            throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + edit.key());
-        } else if (!known.get().id().equals(expected)) {
-            throw StoreException.changed(known.get());
-        }
-    }
-
-    private static Optional<String> content(Edit edit) throws StoreException {
-        try {
-            return edit.content().map(DocumentContent::compact);
-        } catch (IllegalArgumentException e) {
-            throw new StoreException(StoreException.Kind.INVALID, String.valueOf(e.getMessage()));
-        }
     }
 
     /**

@@ -40,4 +40,38 @@ public record Edit(
     public Edit ifCurrent(String revision) {
         return new Edit(key, content, Optional.of(revision), decides, author, comment);
     }
+
+    /**
+     * Checks what every store checks, and returns the content without white space.
+     *
+     * @param current the current revision of the document; empty if there is none
+     * @throws StoreException if another revision is expected, or the content or the comment is not allowed
+     */
+    public Optional<String> checkedContent(Optional<Revision> current) throws StoreException {
+        if (expected.isPresent()) {
+            checkExpected(expected.get(), current);
+        }
+        if (comment.length() > DocumentTable.MAX_COMMENT_CHARS || author.length() > DocumentTable.MAX_AUTHOR_CHARS) {
+            throw new StoreException(
+                    StoreException.Kind.INVALID,
+                    "the comment is too long; " + DocumentTable.MAX_COMMENT_CHARS + " characters are allowed");
+        }
+        try {
+            return content.map(DocumentContent::compact);
+        } catch (IllegalArgumentException e) {
+            throw new StoreException(StoreException.Kind.INVALID, String.valueOf(e.getMessage()));
+        }
+    }
+
+    private void checkExpected(String id, Optional<Revision> current) throws StoreException {
+        if (id.equals(NO_DOCUMENT)) {
+            if (current.isPresent() && current.get().content().isPresent()) {
+                throw StoreException.changed(current.get());
+            }
+        } else if (current.isEmpty()) {
+            throw new StoreException(StoreException.Kind.CHANGED, "there is no document " + key);
+        } else if (!current.get().id().equals(id)) {
+            throw StoreException.changed(current.get());
+        }
+    }
 }

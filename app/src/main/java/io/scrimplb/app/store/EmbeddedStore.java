@@ -2,12 +2,9 @@ package io.scrimplb.app.store;
 
 import io.scrimplb.app.certificates.JdkCrypto;
 import io.scrimplb.app.state.StateDirectory;
-import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
-import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Notes;
-import io.scrimplb.membership.Role;
 import io.scrimplb.seed.IoErrorText;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -29,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * Keeps the shared configuration in files of this load balancer, and shares it with the others through notes. Needs no other
  * program. Thread-safe.
  */
-public final class EmbeddedStore implements MembershipEvents, ConfigStore {
+public final class EmbeddedStore implements ClusterStore {
     /** Topic of the notes that load balancers send each other about the shared configuration. */
     public static final String TOPIC = "config";
 
@@ -94,7 +91,7 @@ public final class EmbeddedStore implements MembershipEvents, ConfigStore {
      * @param state directory for all state of this process
      */
     public static EmbeddedStore start(StateDirectory state, ConfigurationRules rules, Clock clock) {
-        StateDirectory directory = state.below("shared-configuration").forThisProcessAlone();
+        StateDirectory directory = directory(state);
         EmbeddedStore store = new EmbeddedStore(directory, rules, clock);
         try {
             store.documents.load();
@@ -110,7 +107,11 @@ public final class EmbeddedStore implements MembershipEvents, ConfigStore {
         return store;
     }
 
-    /** Sets how to reach the other load balancers. */
+    static StateDirectory directory(StateDirectory state) {
+        return state.below("shared-configuration").forThisProcessAlone();
+    }
+
+    @Override
     public void connect(Notes by) {
         notes = by;
     }
@@ -118,19 +119,10 @@ public final class EmbeddedStore implements MembershipEvents, ConfigStore {
     /** Members joined or left the cluster. Returns at once. */
     @Override
     public void viewChanged(ClusterView view) {
-        List<Member> members = view.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .toList();
-        List<StorePeers.Peer> loadBalancers = members.stream()
-                .map(member -> new StorePeers.Peer(member.id(), uniqueName(member, members)))
+        List<StorePeers.Peer> loadBalancers = ClusterStore.loadBalancerNames(view).entrySet().stream()
+                .map(named -> new StorePeers.Peer(named.getKey(), named.getValue()))
                 .toList();
         execute(() -> documents.view(loadBalancers, view.self().id()));
-    }
-
-    /** The host name, with the address if others have the same. */
-    private static String uniqueName(Member member, List<Member> all) {
-        long same = all.stream().filter(one -> one.name().equals(member.name())).count();
-        return same == 1 ? member.name() : member.name() + " (" + AddressText.of(member.address()) + ")";
     }
 
     /** A note from another load balancer. Ignores other topics. Returns at once. */

@@ -64,7 +64,8 @@ public record Revision(
                 .withId();
     }
 
-    private Revision withId() {
+    /** The same values with the id that belongs to them. */
+    public Revision withId() {
         return new Revision(expectedId(), key, number, parents, content, author, time, comment);
     }
 

@@ -14,6 +14,8 @@ public final class StoreException extends Exception {
         LIMIT,
         /** The disk is full or cannot be written. */
         DISK,
+        /** The database cannot be used now. */
+        UNAVAILABLE,
         /** The store is closed. */
         CLOSED,
         /** There was no answer in time, so the change may be saved or not. */

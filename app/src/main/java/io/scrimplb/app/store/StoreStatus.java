@@ -1,6 +1,7 @@
 package io.scrimplb.app.store;
 
 import java.util.List;
+import java.util.Optional;
 
 /**
  * How the shared configuration is kept.
@@ -8,8 +9,29 @@ import java.util.List;
  * @param present names of the load balancers in the cluster, this one included
  * @param away names of those that share the configuration but are not in the cluster now
  * @param problems what an operator should know, one line each
+ * @param following how this load balancer follows the database; empty for the embedded store
  */
-public record StoreStatus(List<String> present, List<String> away, List<String> problems) {
+public record StoreStatus(List<String> present, List<String> away, List<String> problems, Optional<Following> following) {
+    /** How changes of the database reach a load balancer, the best way first. */
+    public enum Way {
+        /** The database notifies it. */
+        PUSH,
+        /** Notifications do not arrive, so it asks the database regularly. Other load balancers tell it, too. */
+        PULL,
+        /** It cannot use the database, but another load balancer can and passes the changes on. */
+        CLUSTER,
+        /** No changes arrive. It serves what it had last. */
+        COPY
+    }
+
+    /** @param serial of the latest change that is in force; 0 for none */
+    public record Following(Way way, long serial) {}
+
+    /** The status of a store without a database. */
+    public StoreStatus(List<String> present, List<String> away, List<String> problems) {
+        this(present, away, problems, Optional.empty());
+    }
+
     public StoreStatus {
         present = List.copyOf(present);
         away = List.copyOf(away);

@@ -1,0 +1,160 @@
+package io.scrimplb.app.cli;
+
+import io.scrimplb.app.config.LoadBalancerConfig;
+import io.scrimplb.app.config.StoreConfig;
+import io.scrimplb.app.database.Database;
+import io.scrimplb.app.database.Migrations;
+import io.scrimplb.app.runtime.Stores;
+import io.scrimplb.app.state.StateDirectory;
+import io.scrimplb.app.store.EmbeddedFiles;
+import io.scrimplb.app.store.StoreException;
+import io.scrimplb.app.store.postgresql.StoreMove;
+import io.scrimplb.seed.IoErrorText;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+
+/** {@code scrimp store migrate} and {@code scrimp store move}. */
+final class StoreCommand implements Callable<Integer> {
+    private final CommandContext context;
+    private final CommandSpec spec;
+    private final ConfigFlags flags;
+    private final OptionSpec owner = OptionSpec.builder("--owner")
+            .paramLabel("ROLE")
+            .type(String.class)
+            .description("Role that owns the tables. Its password comes from PGPASSWORD or ~/.pgpass. Default: the"
+                    + " user of the store")
+            .build();
+    /** Null for the command that only migrates. */
+    private @Nullable OptionSpec target;
+
+    private StoreCommand(CommandContext context, String name, String description, String example) {
+        this.context = context;
+        this.spec = CommandSpecs.create(name, description, this, "", "Example:  " + example);
+        this.flags = new ConfigFlags(spec);
+        spec.addOption(owner);
+    }
+
+    static CommandSpec group(CommandContext context) {
+        StoreCommand migrate = new StoreCommand(
+                context,
+                "migrate",
+                "Makes or upgrades the tables in PostgreSQL, and grants the user of the store the rights that it needs.",
+                "scrimp store migrate --owner scrimp_owner");
+        StoreCommand move = new StoreCommand(
+                context,
+                "move",
+                "Copies the shared configuration with its history from this load balancer's embedded store to"
+                        + " PostgreSQL, or back. You can repeat it.",
+                "scrimp store move --to postgresql --owner scrimp_owner");
+        move.target = OptionSpec.builder("--to")
+                .paramLabel("TYPE")
+                .required(true)
+                .type(StoreConfig.Type.class)
+                .converters(CommandSpecs.checked(StoreCommand::type))
+                .description("postgresql or embedded")
+                .build();
+        move.spec.addOption(move.target);
+        return new CommandGroup(
+                        "store",
+                        "Prepares PostgreSQL for the shared configuration, and moves it there or back.",
+                        "a command is missing; use 'scrimp store migrate' or 'scrimp store move'",
+                        "",
+                        "Example:  scrimp store move --to postgresql --owner scrimp_owner")
+                .with("migrate", migrate.spec)
+                .addSubcommand("move", move.spec);
+    }
+
+    private static StoreConfig.Type type(String text) {
+        return switch (text) {
+            case "postgresql" -> StoreConfig.Type.POSTGRESQL;
+            case "embedded" -> StoreConfig.Type.EMBEDDED;
+            default -> throw new IllegalArgumentException("use postgresql or embedded");
+        };
+    }
+
+    @Override
+    public Integer call() throws Exception {
+        LoadBalancerConfig config =
+                context.loader().load(flags.request(Optional.empty())).config().loadBalancer();
+        StoreConfig.Login login = config.store()
+                .database()
+                .orElseThrow(() -> new CommandFailure(
+                        ExitCode.CONFIGURATION, "no database is configured; set load-balancer-config.store.url"));
+        StoreConfig.Type to = target == null ? null : target.getValue();
+        StateDirectory state = Stores.state(config);
+        try (Connection connection = new Database(asOwner(login)).open("command")) {
+            if (to == null) {
+                migrate(connection, login);
+            } else if (to == StoreConfig.Type.POSTGRESQL) {
+                toDatabase(connection, login, state);
+            } else {
+                toEmbedded(connection, state);
+            }
+            return ExitCode.OK;
+        } catch (SQLException e) {
+            String advice = "42501".equals(e.getSQLState()) ? "; name the owner of the database with --owner" : "";
+            throw new CommandFailure(ExitCode.FAILURE, login.url() + ": " + Database.reason(e) + advice);
+        } catch (IOException e) {
+            throw new CommandFailure(ExitCode.FAILURE, state.path() + ": " + IoErrorText.text(e));
+        } catch (StoreException e) {
+            throw new CommandFailure(ExitCode.FAILURE, "nothing was moved: " + e.getMessage());
+        }
+    }
+
+    private StoreConfig.Login asOwner(StoreConfig.Login login) {
+        String role = owner.getValue();
+        return role == null
+                ? login
+                : new StoreConfig.Login(
+                        login.url(), role, Optional.ofNullable(System.getenv("PGPASSWORD")), login.timeout());
+    }
+
+    private void migrate(Connection connection, StoreConfig.Login login) throws SQLException {
+        int before = Migrations.apply(connection, login.user());
+        context.out()
+                .println("the tables are " + (before < Migrations.LATEST ? "now" : "already") + " at version "
+                        + Math.max(before, Migrations.LATEST) + ", and " + login.user() + " may use them");
+    }
+
+    private void toDatabase(Connection connection, StoreConfig.Login login, StateDirectory state)
+            throws SQLException, IOException, StoreException {
+        try (EmbeddedFiles files = new EmbeddedFiles(state)) {
+            if (files.current().documents().isEmpty()) {
+                throw new CommandFailure(
+                        ExitCode.FAILURE,
+                        state.path() + " has no documents; run this as the user of a load balancer and with its"
+                                + " state-dir, or start without documents by 'scrimp store migrate'");
+            }
+            migrate(connection, login);
+            report(StoreMove.toDatabase(files, connection), "the database", "postgresql");
+        }
+    }
+
+    private void toEmbedded(Connection connection, StateDirectory state)
+            throws SQLException, IOException, StoreException {
+        if (Files.exists(state.path())) {
+            String user = Files.getOwner(state.path()).getName();
+            if ("root".equals(System.getProperty("user.name")) && !user.equals("root")) {
+                throw new CommandFailure(
+                        ExitCode.FAILURE, "the load balancer could not read files of root; run this as " + user);
+            }
+        }
+        try (EmbeddedFiles files = new EmbeddedFiles(state)) {
+            report(StoreMove.toEmbedded(connection, files, Stores.rules()), state.path().toString(), "embedded");
+        }
+    }
+
+    private void report(StoreMove.Moved moved, String place, String type) {
+        context.out()
+                .println("copied " + moved.documents() + " documents with " + moved.revisions() + " revisions to " + place);
+        context.out()
+                .println("now set the type of the store to " + type + " and restart each load balancer, this one first");
+    }
+}

@@ -1,0 +1,34 @@
+package io.scrimplb.app.runtime;
+
+import io.scrimplb.app.config.LoadBalancerConfig;
+import io.scrimplb.app.config.StoreConfig;
+import io.scrimplb.app.state.StateDirectory;
+import io.scrimplb.app.store.ClusterStore;
+import io.scrimplb.app.store.Configuration;
+import io.scrimplb.app.store.ConfigurationRules;
+import io.scrimplb.app.store.EmbeddedStore;
+import io.scrimplb.app.store.postgresql.PostgresStore;
+import java.time.Clock;
+
+/** Chooses the store of the shared configuration. The classes of the other one are never loaded. */
+public final class Stores {
+    private Stores() {}
+
+    /** Starts the configured store. May wait some seconds for a database. */
+    static ClusterStore start(LoadBalancerConfig config, ConfigurationRules rules) {
+        if (config.store().type() == StoreConfig.Type.POSTGRESQL) {
+            return PostgresStore.start(config.store(), state(config), rules);
+        }
+        return EmbeddedStore.start(state(config), rules, Clock.systemUTC());
+    }
+
+    /** The directory below which a load balancer keeps the files of either store. */
+    public static StateDirectory state(LoadBalancerConfig config) {
+        return new StateDirectory(ConfigMapper.state(config.tls()));
+    }
+
+    /** Checks documents as a running load balancer does. */
+    public static ConfigurationRules rules() {
+        return candidate -> ConfigInForce.problemsOfChanged(Configuration.EMPTY, candidate);
+    }
+}

@@ -1,0 +1,220 @@
+package io.scrimplb.app.store.postgresql;
+
+import io.scrimplb.app.config.StoreConfig;
+import io.scrimplb.app.database.Database;
+import io.scrimplb.app.database.KeptConnection;
+import io.scrimplb.app.store.DocumentKey;
+import io.scrimplb.app.store.Edit;
+import io.scrimplb.app.store.Revision;
+import io.scrimplb.app.store.StoreException;
+import io.scrimplb.app.store.StoreException.Kind;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** The documents of the database as this load balancer knows them: keeps the mirror up to date, and saves edits. Thread-safe. */
+final class DatabaseDocuments {
+    /** Revisions of a document that the API shows: the current one and 100 more, as with the embedded store. */
+    static final int MAX_HISTORY = 101;
+
+    /** Problems that the refusal of an edit names. */
+    private static final int MAX_PROBLEMS = 20;
+
+    /** How often an edit is checked again because its document was changed in the meantime. */
+    private static final int MAX_TRIES = 5;
+
+    private final ChangeLog log;
+    private final KeptConnection connection;
+    private final Follower follower;
+    private final Duration lockWait;
+    private final Path copy;
+    private final Runnable changed;
+    private final AtomicReference<Mirror> mirror;
+    private final CountDownLatch tried = new CountDownLatch(1);
+
+    private volatile Optional<String> failure = Optional.of("it has not answered yet");
+    private volatile long lastRead = Long.MIN_VALUE;
+
+    /**
+     * @param known from the last good copy
+     * @param copy its file, for messages
+     * @param changed called on any thread when the mirror has changed; must not block
+     */
+    DatabaseDocuments(StoreConfig config, Database database, ChangeLog log, Mirror known, Path copy, Runnable changed) {
+        this.log = log;
+        this.copy = copy;
+        this.changed = changed;
+        this.mirror = new AtomicReference<>(known);
+        this.connection = new KeptConnection(database, "store");
+        this.follower = new Follower(config, database, connection, this::read);
+        // The server gives up first, so it is known that nothing was written.
+        this.lockWait = database.timeout().multipliedBy(3).dividedBy(5);
+    }
+
+    /** Starts to follow the database, and waits until the first read has succeeded or failed. */
+    void start(Duration limit) {
+        follower.start();
+        try {
+            var unused = tried.await(limit.toMillis(), TimeUnit.MILLISECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    Mirror mirror() {
+        return mirror.get();
+    }
+
+    /** Why the last read has failed; empty if it has not. */
+    Optional<String> failure() {
+        return failure;
+    }
+
+    boolean isDeaf() {
+        return follower.isDeaf();
+    }
+
+    /** When the last read that succeeded has begun, by {@link Follower#millis}. */
+    long lastRead() {
+        return lastRead;
+    }
+
+    void readSoon() {
+        follower.readSoon();
+    }
+
+    /** Uses what another load balancer has, if it is newer. The next read confirms or replaces it. */
+    void adopt(Mirror other) {
+        mirror.updateAndGet(own -> other.serial() > own.serial() ? other : own);
+        follower.readSoon();
+    }
+
+    private Mirror read() throws SQLException {
+        try {
+            return connection.repeatable(this::read);
+        } catch (SQLException e) {
+            failure = Optional.of(Database.reason(e));
+            follower.readFailed();
+            throw e;
+        } finally {
+            tried.countDown();
+        }
+    }
+
+    /** One thread at a time, because there is one connection. */
+    private Mirror read(Connection open) throws SQLException {
+        long began = Follower.millis();
+        Mirror known = mirror();
+        // An older version of this program may have refused what this one understands.
+        boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
+        Mirror base = judgeAgain ? Mirror.EMPTY : known;
+        Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);
+        if (read.serial() == 0 && known.serial() > 0) {
+            // More likely a wrong URL or a lost database than the wish to serve nothing.
+            throw new SQLException("it is empty, but this load balancer knows documents; restore it, or stop all load"
+                    + " balancers and delete " + copy);
+        }
+        // If another load balancer was faster, the read that it causes goes on from there.
+        if (!read.equals(known) && mirror.compareAndSet(known, read)) {
+            changed.run();
+        }
+        lastRead = began;
+        failure = Optional.empty();
+        return read;
+    }
+
+    /** Checks and commits an edit. Returns the latest change of its document, which is an old one if the edit changes nothing. */
+    ChangeLog.Change save(Edit edit) throws StoreException {
+        for (int tries = 0; tries < MAX_TRIES; tries++) {
+            Mirror seen;
+            try {
+                seen = read();
+            } catch (SQLException e) {
+                throw unavailable(e);
+            }
+            Optional<String> content = check(edit, seen);
+            Optional<ChangeLog.Change> saved =
+                    write(edit, content, edit.expected().isPresent() ? seen.serial() : Long.MAX_VALUE);
+            if (saved.isPresent()) {
+                follower.readSoon();
+                return saved.get();
+            }
+        }
+        throw new StoreException(Kind.CHANGED, edit.key() + " is being changed by others; repeat your change");
+    }
+
+    private Optional<String> check(Edit edit, Mirror seen) throws StoreException {
+        Optional<Mirror.Entry> entry = seen.entry(edit.key());
+        Optional<String> content = edit.checkedContent(entry.flatMap(Mirror.Entry::inForce));
+        if (!edit.decides().isEmpty()) {
+            throw new StoreException(Kind.CHANGED, edit.key() + " has no conflict; documents in a database never have");
+        }
+        if (entry.isEmpty() && content.isEmpty()) {
+            throw new StoreException(Kind.CHANGED, "there is no document " + edit.key());
+        }
+        List<String> problems = log.problems(Revision.of(edit.key(), List.of(), content, "", Instant.EPOCH, ""));
+        if (!problems.isEmpty()) {
+            throw new StoreException(
+                    Kind.INVALID, String.join("\n", problems.subList(0, Math.min(problems.size(), MAX_PROBLEMS))));
+        }
+        return content;
+    }
+
+    private Optional<ChangeLog.Change> write(Edit edit, Optional<String> content, long seen) throws StoreException {
+        try {
+            return connection.once(open -> ChangeLog.save(open, edit, content, seen, lockWait));
+        } catch (SQLException e) {
+            String state = String.valueOf(e.getSQLState());
+            if (KeptConnection.isLost(e)) {
+                throw new StoreException(
+                        Kind.UNKNOWN,
+                        "it is not known whether " + edit.key() + " was changed, because the database was lost ("
+                                + Database.reason(e) + "); look at it again");
+            } else if (state.equals("55P03")) {
+                throw new StoreException(
+                        Kind.UNAVAILABLE,
+                        "the change is not saved, because an open transaction in the database has changed"
+                                + " scrimp.documents; end it, then repeat your change");
+            } else if (state.startsWith("54")) {
+                throw new StoreException(Kind.LIMIT, Database.reason(e));
+            } else if (state.startsWith("22")) {
+                throw new StoreException(Kind.INVALID, "the database does not take this: " + Database.reason(e));
+            }
+            throw unavailable(e);
+        }
+    }
+
+    private static StoreException unavailable(SQLException cause) {
+        return new StoreException(
+                Kind.UNAVAILABLE,
+                "the change is not saved, because this load balancer cannot use the database (" + Database.reason(cause)
+                        + "); repeat it later, or at another load balancer");
+    }
+
+    /** The newest first. Only the revision in force if the database cannot be used. */
+    List<Revision> history(DocumentKey key) {
+        if (failure.isEmpty()) {
+            try {
+                return connection.repeatable(open -> ChangeLog.history(open, key, MAX_HISTORY)).stream()
+                        .flatMap(revision -> ChangeLog.compact(revision).stream())
+                        .toList();
+            } catch (SQLException e) {
+                // The read reports it.
+                follower.readSoon();
+            }
+        }
+        return mirror().entry(key).flatMap(Mirror.Entry::inForce).stream().toList();
+    }
+
+    void close() {
+        follower.close();
+        connection.close();
+    }
+}

@@ -1,0 +1,96 @@
+package io.scrimplb.app.store.postgresql;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.store.DocumentContent;
+import io.scrimplb.app.store.DocumentKey;
+import io.scrimplb.app.store.Revision;
+import io.scrimplb.seed.JsonTrees;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The parts of a {@link Mirror} as JSON, for the copy on disk and for other load balancers. Reading throws {@link
+ * IllegalArgumentException} if a text is damaged. Thread-safe.
+ */
+final class MirrorJson {
+    private static final JsonTrees JSON = new JsonTrees();
+
+    private MirrorJson() {}
+
+    static ObjectNode object() {
+        return JSON.createObjectNode();
+    }
+
+    static String text(JsonNode json) {
+        return JSON.text(json);
+    }
+
+    static JsonNode parse(String text) {
+        try {
+            if (JSON.readTree(text) instanceof ObjectNode object) {
+                return object;
+            }
+        } catch (JsonProcessingException e) {
+            throw new IllegalArgumentException("not JSON", e);
+        }
+        throw new IllegalArgumentException("not a JSON object");
+    }
+
+    /** The position and the digest. */
+    static ObjectNode head(Mirror mirror) {
+        return object().put("serial", mirror.serial())
+                .put("revision", mirror.position().revision())
+                .put("digest", mirror.digest());
+    }
+
+    /** Ends a mirror; empty if it does not have the documents that the head describes. */
+    static Optional<Mirror> build(Mirror.Builder entries, JsonNode head) {
+        Mirror.Position position = new Mirror.Position(
+                head.path("serial").asLong(), head.path("revision").asText());
+        return Optional.of(entries.build(position))
+                .filter(mirror -> mirror.digest() == head.path("digest").asLong());
+    }
+
+    static ObjectNode write(Mirror.Entry entry) {
+        ObjectNode json = object().put("document", entry.key().toString()).put("serial", entry.serial());
+        entry.refusal().ifPresent(refusal -> json.put("refusal", refusal));
+        entry.inForce().ifPresent(revision -> {
+            json.put("id", revision.id()).put("number", revision.number());
+            ArrayNode parents = json.putArray("parents");
+            revision.parents().forEach(parents::add);
+            revision.content().ifPresent(content -> json.put("content", content));
+            json.put("author", revision.author())
+                    .put("time", revision.time().toEpochMilli())
+                    .put("comment", revision.comment());
+        });
+        return json;
+    }
+
+    static Mirror.Entry readEntry(JsonNode json) {
+        DocumentKey key = DocumentKey.parse(json.path("document").asText());
+        Optional<Revision> revision = Optional.empty();
+        if (json.has("id")) {
+            List<String> parents = new ArrayList<>();
+            json.path("parents").forEach(id -> parents.add(id.asText()));
+            revision = Optional.of(new Revision(
+                    json.path("id").asText(),
+                    key,
+                    json.path("number").asLong(),
+                    parents,
+                    Optional.ofNullable(json.get("content")).map(content -> DocumentContent.compact(content.asText())),
+                    json.path("author").asText(),
+                    Instant.ofEpochMilli(json.path("time").asLong()),
+                    json.path("comment").asText()));
+        }
+        return new Mirror.Entry(
+                key,
+                json.path("serial").asLong(),
+                revision,
+                Optional.ofNullable(json.get("refusal")).map(JsonNode::asText));
+    }
+}
