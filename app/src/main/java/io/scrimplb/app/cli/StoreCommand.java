@@ -14,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.sql.Connection;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ import picocli.CommandLine.Model.OptionSpec;
 
 /** {@code scrimp store migrate} and {@code scrimp store move}. */
 final class StoreCommand implements Callable<Integer> {
+    /** A migration may take longer than anything that a load balancer asks. */
+    private static final Duration TIMEOUT = Duration.ofMinutes(1);
+
     private final CommandContext context;
     private final CommandSpec spec;
     private final ConfigFlags flags;
@@ -111,9 +115,8 @@ final class StoreCommand implements Callable<Integer> {
     private StoreConfig.Login asOwner(StoreConfig.Login login) {
         String role = owner.getValue();
         return role == null
-                ? login
-                : new StoreConfig.Login(
-                        login.url(), role, Optional.ofNullable(System.getenv("PGPASSWORD")), login.timeout());
+                ? new StoreConfig.Login(login.url(), login.user(), login.password(), TIMEOUT)
+                : new StoreConfig.Login(login.url(), role, Optional.ofNullable(System.getenv("PGPASSWORD")), TIMEOUT);
     }
 
     private void migrate(Connection connection, StoreConfig.Login login) throws SQLException {

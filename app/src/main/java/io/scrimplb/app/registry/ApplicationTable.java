@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 final class ApplicationTable {
     /**
      * Applications known at once, remembered ones included. A new application replaces the one that was left first. An
-     * application of a member with a join token replaces only those of such members.
+     * application of a member with a join token replaces only those of such members. Static backends do not count: the
+     * operator wrote them, and the store limits their number.
      */
     static final int MAX_APPLICATIONS = 5_000;
 
@@ -247,7 +248,8 @@ final class ApplicationTable {
                             + "'; it is left out (allowed are up to 64 letters, digits, . _ -)");
             return null;
         }
-        if (applications.size() >= MAX_APPLICATIONS && !makeRoom(!offer.rights().unlimited(), now)) {
+        int counted = applications.size() - namesBySource.getOrDefault(Offer.STATIC, Set.of()).size();
+        if (!source.equals(Offer.STATIC) && counted >= MAX_APPLICATIONS && !makeRoom(!offer.rights().unlimited(), now)) {
             refusals.put(
                     source,
                     "offers application " + name + ", but " + MAX_APPLICATIONS

@@ -22,7 +22,8 @@ CREATE TABLE scrimp.changes (
     comment       text        NOT NULL,
     database_user text        NOT NULL DEFAULT session_user
 );
-CREATE INDEX ON scrimp.changes (kind, name, serial);
+-- Queries for one document order by number first. By serial alone, the planner may walk through the whole log.
+CREATE INDEX ON scrimp.changes (kind, name, number, serial);
 
 -- Every writer updates this one row first and holds it until it commits. So changes become visible in the order of
 -- their serials, which a sequence does not promise.
@@ -43,7 +44,8 @@ DECLARE
     replaces text[];
     counted  bigint;
 BEGIN
-    SELECT * INTO latest FROM scrimp.changes WHERE kind = of_kind AND name = of_name ORDER BY serial DESC LIMIT 1;
+    SELECT * INTO latest FROM scrimp.changes WHERE kind = of_kind AND name = of_name
+        ORDER BY number DESC, serial DESC LIMIT 1;
     IF latest.content::jsonb IS NOT DISTINCT FROM new_content::jsonb THEN
         RETURN;
     END IF;
@@ -151,7 +153,8 @@ BEGIN
     END IF;
     PERFORM scrimp.log_change(of_kind, of_name, new_content, who, why);
     PERFORM scrimp.put_document(of_kind, of_name, new_content);
-    RETURN QUERY SELECT * FROM scrimp.changes WHERE kind = of_kind AND name = of_name ORDER BY serial DESC LIMIT 1;
+    RETURN QUERY SELECT * FROM scrimp.changes WHERE kind = of_kind AND name = of_name
+        ORDER BY number DESC, serial DESC LIMIT 1;
 END
 $$;
 

@@ -147,7 +147,7 @@ class CommandLineTest {
         assertThat(err.toString().lines())
                 .containsExactly(
                         "scrimp: a command is missing; use lb, backend, demo, validate, config show, secret, token"
-                                + " create, status, top, explain, drain, doctor, healthcheck or jvm-options",
+                                + " create, status, top, explain, drain, doctor, store, healthcheck or jvm-options",
                         "try 'scrimp --help'");
     }
 

@@ -32,7 +32,7 @@ final class ChangeLog {
     private static final int FETCH_ROWS = 200;
 
     private static final int MAX_REASON_CHARS = 300;
-    private static final String OF_DOCUMENT = "SELECT * FROM scrimp.changes WHERE kind = ? AND name = ?";
+    private static final String OF_DOCUMENT = "SELECT * FROM scrimp.changes WHERE kind = ? AND name = ? ORDER BY number DESC, serial DESC";
     private static final Logger LOG = LoggerFactory.getLogger(ChangeLog.class);
 
     /**
@@ -97,8 +97,9 @@ final class ChangeLog {
         Mirror.Builder next = base.next();
         try (PreparedStatement query = prepare(
                         connection,
-                        "SELECT * FROM scrimp.changes c WHERE serial > ? AND serial = (SELECT max(serial)"
-                                + " FROM scrimp.changes WHERE kind = c.kind AND name = c.name) ORDER BY serial",
+                        "SELECT * FROM scrimp.changes c WHERE serial > ? AND serial = (SELECT serial FROM scrimp.changes"
+                                + " WHERE kind = c.kind AND name = c.name ORDER BY number DESC, serial DESC LIMIT 1)"
+ + " ORDER BY serial",
                         base.serial());
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
@@ -126,7 +127,7 @@ final class ChangeLog {
     }
 
     private Optional<Revision> lastValid(Connection connection, DocumentKey key) throws SQLException {
-        try (PreparedStatement query = prepare(connection, OF_DOCUMENT + " ORDER BY serial DESC", key.kind(), key.name());
+        try (PreparedStatement query = prepare(connection, OF_DOCUMENT, key.kind(), key.name());
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
                 Revision revision = change(rows).revision();
@@ -174,7 +175,7 @@ final class ChangeLog {
     static List<Revision> history(Connection connection, DocumentKey key, int limit) throws SQLException {
         List<Revision> revisions = new ArrayList<>();
         try (PreparedStatement query =
-                        prepare(connection, OF_DOCUMENT + " ORDER BY serial DESC LIMIT ?", key.kind(), key.name(), limit);
+                        prepare(connection, OF_DOCUMENT + " LIMIT ?", key.kind(), key.name(), limit);
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
                 revisions.add(change(rows).revision());

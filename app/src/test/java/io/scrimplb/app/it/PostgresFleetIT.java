@@ -1,0 +1,313 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.app.it.DatabaseRelay.Loses;
+import java.io.IOException;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Three load balancers move to PostgreSQL, live through its failures, and move back. With {@code -Dscrimp.test.real-times=true} they
+ * have the default time limits, which takes some minutes.
+ */
+@Timeout(600)
+class PostgresFleetIT {
+    private static final boolean REAL_TIMES = Boolean.getBoolean("scrimp.test.real-times");
+    private static final Duration PATIENCE = Duration.ofSeconds(REAL_TIMES ? 120 : 60);
+    private static final int CHANGES = 1_000;
+    private static final String BLOG = "applications/blog";
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private final List<DatabaseBalancer> all = new ArrayList<>();
+    private final List<DatabaseRelay> relays = new ArrayList<>();
+    private final int listen = Ports.listen();
+    private PostgresServer database;
+    private PostgresServer standby;
+    private int value = 1;
+
+    @Test
+    void everyLoadBalancerGetsEveryChangeAndSaysByWhichWay() throws Exception {
+        database = PostgresServer.create(rig);
+        standby = database.standby(rig);
+        List<Integer> ports = List.of(Ports.any(), Ports.any(), Ports.any());
+        for (int port : ports) {
+            DatabaseRelay relay = rig.closing(new DatabaseRelay(database.port()));
+            relays.add(relay);
+            String hosts = "127.0.0.1:" + relay.port() + ",127.0.0.1:" + standby.port();
+            DatabaseBalancer balancer = new DatabaseBalancer(rig, directory.resolve("lb" + port), port, ports, hosts);
+            if (!REAL_TIMES) {
+                balancer.store().put("timeout", "1s").put("probe-interval", "300ms").put("pull-interval", "2s");
+            }
+            all.add(balancer);
+        }
+        moveToTheDatabase();
+        pushes();
+        notificationsAreLost();
+        oneLosesTheDatabase();
+        theDatabaseFreezes();
+        threeWriteAtOnce();
+        allRestartWithoutTheDatabase();
+        theStandbyTakesOver();
+        moveBack();
+    }
+
+    private void moveToTheDatabase() throws Exception {
+        DatabaseBalancer first = all.get(0);
+        int endpoint = rig.closing(TestEndpoint.named("hello")).port();
+        int disabled = rig.closing(TestEndpoint.named("disabled")).port();
+        all.forEach(balancer -> balancer.ownApplication(endpoint, disabled));
+        first.start().awaitLog("load balancer ready");
+        String decision = "{\"endpoints\":{\"127.0.0.1:" + disabled + "\":{\"state\":\"disabled\"}}}";
+        assertThat(first.send("PUT", "applications/own", decision).statusCode()).isEqualTo(200);
+        String backend = "{\"listen-port\":%d,\"domains\":[\"blog.test\"],\"addresses\":[\"127.0.0.1:%d\"]}";
+        assertThat(first.send("PUT", "static-backends/blog", backend.formatted(listen, endpoint)).statusCode()).isEqualTo(200);
+        console(first);
+        console(first);
+        JsonNode history = history(first);
+        assertThat(history).hasSize(2);
+
+        assertThat(first.storeCommand("move --to postgresql --owner scrimp_owner").stdout())
+                .contains("copied 3 documents with 4 revisions to the database");
+        database.allowAlice();
+        first.process().term();
+        first.process().awaitExit();
+        startAll();
+        ways("push", "push", "push");
+        for (DatabaseBalancer balancer : all) {
+            Waiting.until("it has the history", () -> history(balancer).equals(history));
+        }
+    }
+
+    private void pushes() throws Exception {
+        Waiting.until("the answer names all", () -> console(all.get(1)).contains("saved on 3 of 3"));
+        long start = System.nanoTime();
+        console(all.get(1));
+        arrives("by the console", start);
+        psql("by psql");
+        assertThat(history(all.get(2)).get(0).path("author").asText()).isEqualTo("alice");
+    }
+
+    private void notificationsAreLost() throws Exception {
+        relays.forEach(relay -> relay.lose(Loses.NOTIFICATIONS));
+        Figures.tell("half-dead notifications are noticed after", ways("pull", "pull", "pull"));
+        Waiting.until("the status says so", () -> all.get(0).problems().contains("notifications of the database do not arrive"));
+        psql("by psql without notifications");
+        long start = System.nanoTime();
+        console(all.get(0));
+        arrives("by the console without notifications", start);
+    }
+
+    /** Both failures at once: nobody gets notifications, and the third one does not reach the database. */
+    private void oneLosesTheDatabase() throws Exception {
+        relays.get(2).lose(Loses.EVERYTHING);
+        long start = System.nanoTime();
+        console(all.get(0));
+        arrives("by the console while one has no database", start);
+        ways("pull", "pull", "cluster");
+        psql("by psql while one has no database");
+        assertThat(all.get(2).send("PUT", BLOG, "{}").statusCode()).isEqualTo(503);
+        relays.forEach(relay -> relay.lose(Loses.NOTHING));
+        Figures.tell("back to push after", ways("push", "push", "push"));
+    }
+
+    private void theDatabaseFreezes() throws Exception {
+        database.freeze();
+        Figures.tell("a frozen database is noticed after", ways("copy", "copy", "copy"));
+        Waiting.routed(listen, "blog.test", "hello");
+        database.thaw();
+        psql("by psql right after the database was frozen");
+        ways("push", "push", "push");
+    }
+
+    private void threeWriteAtOnce() throws Exception {
+        String[] statements = IntStream.range(0, CHANGES - 2 * (CHANGES / 3))
+                .mapToObj(i -> upsert("app" + i % 5, 30_000 + i))
+                .toArray(String[]::new);
+        ExecutorService writers = Executors.newCachedThreadPool();
+        long start = System.nanoTime();
+        try {
+            List<Callable<String>> tasks = List.of(
+                    () -> writeMany(all.get(0), 10_000),
+                    () -> writeMany(all.get(1), 20_000),
+                    () -> database.psql("alice", statements));
+            for (Future<String> writer : writers.invokeAll(tasks)) {
+                writer.get();
+            }
+        } finally {
+            writers.shutdownNow();
+        }
+        Figures.tell(CHANGES + " changes from two consoles and psql", Figures.since(start));
+        String written = "SELECT count(DISTINCT content) FROM scrimp.changes WHERE name LIKE 'app_'";
+        String forks = "SELECT count(*) - count(DISTINCT (kind, name, number)) FROM scrimp.changes";
+        assertThat(database.psql("scrimp", written, forks)).isEqualTo(CHANGES + "\n0");
+        long last = Long.parseLong(database.psql("scrimp", "SELECT max(serial) FROM scrimp.changes"));
+        for (DatabaseBalancer balancer : all) {
+            Waiting.until("it has the last change", () -> balancer.summary().path("store").path("serial").asLong() == last);
+            assertThat(balancer.get("config").path("documents")).isEqualTo(all.get(0).get("config").path("documents"));
+        }
+        for (int i = 0; i < 5; i++) {
+            String row = database.psql("alice", "SELECT content -> 'max-in-flight' FROM scrimp.documents WHERE name = 'app" + i + "'");
+            for (DatabaseBalancer balancer : all) {
+                assertThat(balancer.get("config/applications/app" + i).path("max-in-flight").asText()).isEqualTo(row);
+            }
+        }
+    }
+
+    private static String writeMany(DatabaseBalancer balancer, int first) {
+        for (int i = 0; i < CHANGES / 3; i++) {
+            put(balancer, "applications/app" + i % 5, first + i);
+        }
+        return "";
+    }
+
+    private void allRestartWithoutTheDatabase() throws Exception {
+        console(all.get(0));
+        arrives("before the outage", System.nanoTime());
+        database.stop();
+        ways("copy", "copy", "copy");
+        HttpResponse<String> refused = all.get(0).send("PUT", BLOG, "{}");
+        assertThat(refused.statusCode()).isEqualTo(503);
+        assertThat(refused.body()).contains("the change is not saved");
+        for (DatabaseBalancer balancer : all) {
+            Path copy = balancer.copy();
+            Waiting.until("its copy is written", () -> Files.readString(copy).contains("\\\"max-in-flight\\\":" + value + "}"));
+            balancer.process().kill();
+            balancer.process().awaitExit();
+        }
+        startAll();
+        ways("copy", "copy", "copy");
+        for (DatabaseBalancer balancer : all) {
+            balancer.process().awaitLog("this load balancer serves its last good copy");
+            assertThat(balancer.get("config/" + BLOG).path("max-in-flight").asInt()).isEqualTo(value);
+            Waiting.until("it routes", () -> balancer.get("status").path("applications").toString().contains("blog.test"));
+            Waiting.until("it serves", () -> balancer.ownAnswer().equals("hello"));
+            assertThat(List.of(balancer.ownAnswer(), balancer.ownAnswer())).containsOnly("hello");
+        }
+        Waiting.routed(listen, "blog.test", "hello");
+        database.start();
+        psql("by psql right after an outage");
+        ways("push", "push", "push");
+    }
+
+    /** The standby lacks the last change, so its next change gets the same serial. */
+    private void theStandbyTakesOver() throws Exception {
+        standby.start();
+        String last = "SELECT max(serial) FROM scrimp.changes";
+        String serial = database.psql("scrimp", last);
+        Waiting.until("the standby follows", () -> standby.psql("scrimp", last).equals(serial));
+        standby.stop();
+        put(all.get(0), "applications/lost", 1);
+        Waiting.until("another has it", () -> all.get(2).get("config").toString().contains("applications/lost"));
+        database.stop();
+        standby.start();
+        standby.promote();
+        database = standby;
+        psql("by psql right after a failover");
+        ways("push", "push", "push");
+        for (DatabaseBalancer balancer : all) {
+            Waiting.until("the database counts", () -> !balancer.get("config").toString().contains("applications/lost"));
+        }
+        long start = System.nanoTime();
+        console(all.get(2));
+        arrives("by the console after a failover", start);
+    }
+
+    private void moveBack() throws Exception {
+        DatabaseBalancer first = all.get(0);
+        ways("push", "push", "push");
+        JsonNode documents = first.get("config").path("documents");
+        JsonNode history = Awaitility.await().atMost(PATIENCE).until(() -> history(first), read -> read.size() > 2);
+        assertThat(first.storeCommand("move --to embedded").awaitExit()).isZero();
+        for (DatabaseBalancer balancer : all) {
+            assertThat(balancer.process().report()).doesNotContain(PostgresServer.PASSWORD);
+            balancer.process().kill();
+            balancer.process().awaitExit();
+        }
+        database.stop();
+        first.store().put("type", "embedded");
+        first.start();
+        all.get(1).store().put("type", "embedded");
+        all.get(1).start();
+        for (DatabaseBalancer balancer : all.subList(0, 2)) {
+            Waiting.until("it has all documents", () -> balancer.get("config").path("documents").equals(documents));
+            assertThat(history(balancer)).isEqualTo(history);
+        }
+    }
+
+    private void startAll() throws IOException {
+        for (DatabaseBalancer balancer : all) {
+            balancer.store().put("type", "postgresql");
+            balancer.start();
+        }
+        for (DatabaseBalancer balancer : all) {
+            Waiting.until("they are one cluster", () -> balancer.summary().path("load-balancers").path("present").size() == 3);
+        }
+    }
+
+    private Duration ways(String... expected) {
+        return Waiting.until("the ways are " + List.of(expected), PATIENCE, () -> List.of(all.get(0).way(), all.get(1).way(), all.get(2).way())
+                .equals(List.of(expected)));
+    }
+
+    private String console(DatabaseBalancer balancer) {
+        return put(balancer, BLOG, ++value);
+    }
+
+    /** On a busy machine, the short time limit of this test may pass. Then it tries again. */
+    private static String put(DatabaseBalancer balancer, String document, int maxInFlight) {
+        long start = System.nanoTime();
+        try {
+            while (true) {
+                HttpResponse<String> answer = balancer.send("PUT", document, "{\"max-in-flight\":" + maxInFlight + "}");
+                if (answer.statusCode() < 503 || Figures.since(start).compareTo(PATIENCE) > 0) {
+                    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
+                    return answer.body();
+                }
+            }
+        } catch (IOException | InterruptedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private void psql(String how) throws Exception {
+        database.psql("alice", upsert("blog", ++value));
+        arrives(how, System.nanoTime());
+    }
+
+    private static String upsert(String application, int maxInFlight) {
+        return "INSERT INTO scrimp.documents VALUES ('applications', '" + application + "', '{\"max-in-flight\": "
+                + maxInFlight + "}') ON CONFLICT (kind, name) DO UPDATE SET content = excluded.content";
+    }
+
+    private void arrives(String how, long start) {
+        for (DatabaseBalancer balancer : all) {
+            Waiting.until("a change " + how + " arrives", PATIENCE, () -> balancer.get("config/" + BLOG).path("max-in-flight").asInt() == value);
+        }
+        Figures.tell("all three have a change " + how + " after", Figures.since(start));
+    }
+
+    private static JsonNode history(DatabaseBalancer balancer) throws IOException {
+        return balancer.get("config/" + BLOG + "/revisions").path("revisions");
+    }
+}

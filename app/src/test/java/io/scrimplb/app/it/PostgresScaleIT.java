@@ -1,0 +1,69 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What many applications in the database cost. {@code -Dscrimp.test.applications=N} sets their number. */
+@Timeout(300)
+class PostgresScaleIT {
+    private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 10_000);
+    private static final String HEAP = "-Xmx" + System.getProperty("scrimp.test.heap", "192m");
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    @Test
+    void aLoadBalancerServesAllApplicationsOfTheDatabaseWithAndWithoutIt() throws Exception {
+        PostgresServer database = PostgresServer.create(rig);
+        int port = Ports.any();
+        int listen = Ports.listen();
+        DatabaseBalancer balancer = new DatabaseBalancer(rig, directory, port, List.of(port), "127.0.0.1:" + database.port());
+        balancer.store().put("type", "postgresql").put("timeout", "30s");
+        assertThat(balancer.storeCommand("migrate --owner scrimp_owner").stdout())
+                .containsExactly("the tables are now at version 1, and scrimp may use them");
+        List<Integer> endpoints = List.of(rig.closing(TestEndpoint.named("0")).port(), rig.closing(TestEndpoint.named("1")).port());
+        long start = System.nanoTime();
+        database.psql(
+                "scrimp_owner",
+                ("INSERT INTO scrimp.documents SELECT 'static-backends', 'app' || i, jsonb_build_object('listen-port', %d,"
+                                + " 'domains', ARRAY['app' || i || '.test'], 'addresses', ARRAY['127.0.0.1:%d'])"
+                                + " FROM generate_series(1, %d) i")
+                        .formatted(listen, endpoints.get(0), APPLICATIONS));
+        Figures.tell("inserting " + APPLICATIONS + " applications", Figures.since(start));
+
+        String last = "app" + (APPLICATIONS - 1) + ".test";
+        Scrimp process = balancer.start(HEAP);
+        Figures.tell("first answer after the first start", Waiting.routed(listen, last, "0"));
+        Waiting.routed(listen, "app" + APPLICATIONS + ".test", "0");
+
+        List<Duration> changes = new ArrayList<>();
+        for (int i = 1; i <= 3; i++) {
+            database.psql(
+                    "scrimp_owner",
+                    "UPDATE scrimp.documents SET content = content || '{\"addresses\": [\"127.0.0.1:%d\"]}' WHERE name = 'app7'"
+                            .formatted(endpoints.get(i % 2)));
+            changes.add(Waiting.routed(listen, "app7.test", "" + i % 2));
+        }
+        Figures.tell("one change until requests follow it", changes);
+        try (ResidentMemory memory = new ResidentMemory(process.pid())) {
+            Figures.tell("resident memory with " + HEAP, memory.nowKiB() / 1024 + " MiB");
+        }
+
+        process.term();
+        process.awaitExit();
+        database.stop();
+        balancer.start(HEAP);
+        Figures.tell("first answer after a restart without the database", Waiting.routed(listen, last, "0"));
+    }
+}

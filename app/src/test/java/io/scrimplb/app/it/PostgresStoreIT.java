@@ -1,0 +1,237 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.scrimplb.app.config.StoreConfig;
+import io.scrimplb.app.database.Database;
+import io.scrimplb.app.database.Migrations;
+import io.scrimplb.app.runtime.Stores;
+import io.scrimplb.app.state.StateDirectory;
+import io.scrimplb.app.store.ConfigStore;
+import io.scrimplb.app.store.DocumentKey;
+import io.scrimplb.app.store.Edit;
+import io.scrimplb.app.store.EmbeddedFiles;
+import io.scrimplb.app.store.Revision;
+import io.scrimplb.app.store.StoreException;
+import io.scrimplb.app.store.postgresql.PostgresStore;
+import io.scrimplb.app.store.postgresql.StoreMove;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.Statement;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The store in this process, against PostgreSQL: what its roles may do, and what people can do wrong with SQL. */
+@Timeout(300)
+class PostgresStoreIT {
+    private static final DocumentKey OLD = DocumentKey.parse("static-backends/old");
+    private static final DocumentKey BLOG = DocumentKey.parse("applications/blog");
+    private static final String VALID = "{\"addresses\":[\"10.0.0.1:80\"]}";
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private PostgresServer database;
+    private ConfigStore store;
+
+    @Test
+    void nothingThatPeopleWriteHarmsTheLoadBalancer() throws Exception {
+        database = PostgresServer.create(rig);
+        store = start("first");
+        awaitProblem(store, "run 'scrimp store migrate'");
+        try (Connection owner = open("scrimp_owner")) {
+            assertThat(Migrations.apply(owner, "scrimp")).isZero();
+            assertThat(Migrations.apply(owner, "scrimp")).isEqualTo(Migrations.LATEST);
+        }
+        database.allowAlice();
+
+        editsAreCheckedAsInTheEmbeddedStore();
+        rolesHaveFewRights();
+        anInvalidRowLeavesTheRevisionBefore();
+        theDatabaseKeepsTheLimits();
+        anOpenTransactionIsNotSeenAndRefusesOtherChanges();
+        historyMovesBackAndForth();
+        renamingAndTruncatingAreCaptured();
+        aDamagedCopyOrAnEmptyDatabaseIsNotBelieved();
+    }
+
+    private void editsAreCheckedAsInTheEmbeddedStore() throws Exception {
+        Revision first = store.save(Edit.put(OLD, VALID, "bob", "größer").ifCurrent(Edit.NO_DOCUMENT)).revision();
+        assertThat(first).isEqualTo(first.withId());
+        assertThat(store.current().content(OLD)).contains(VALID);
+        assertThat(store.save(Edit.put(OLD, VALID, "carol", "")).revision()).isEqualTo(first);
+        assertThat(refusal(Edit.put(OLD, VALID, "", "").ifCurrent(Edit.NO_DOCUMENT))).isEqualTo(StoreException.Kind.CHANGED);
+        assertThat(refusal(Edit.delete(BLOG, "", ""))).isEqualTo(StoreException.Kind.CHANGED);
+        assertThat(refusal(Edit.put(BLOG, "{\"max-in-flight\":-1}", "", ""))).isEqualTo(StoreException.Kind.INVALID);
+        assertThat(refusal(Edit.put(BLOG, "{}", "", "\0"))).isEqualTo(StoreException.Kind.INVALID);
+        // What a load balancer calls if somebody was faster between its read and its write.
+        assertThat(database.psql("scrimp", "SELECT serial FROM scrimp.save('static-backends', 'old', '{}', '', '', 0)")).isEmpty();
+    }
+
+    private void rolesHaveFewRights() {
+        for (String role : List.of("scrimp", "alice")) {
+            for (String sql : List.of("DELETE FROM scrimp.changes", "CREATE TABLE scrimp.mine ()", "SELECT scrimp.log_change('a', 'b', '{}', 'bob', '')")) {
+                assertThatThrownBy(() -> database.psql(role, sql)).hasMessageContaining("permission denied");
+            }
+        }
+        assertThatThrownBy(() -> database.psql("scrimp", "DELETE FROM scrimp.documents")).hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> database.psql("alice", "SELECT scrimp.save('a', 'b', '{}', 'bob', '', 0)")).hasMessageContaining("permission denied");
+    }
+
+    private void anInvalidRowLeavesTheRevisionBefore() throws Exception {
+        String deep = "{\"a\":" + "[".repeat(500) + "]".repeat(500) + "}";
+        database.psql(
+                "alice",
+                "UPDATE scrimp.documents SET content = '" + deep + "'",
+                "UPDATE scrimp.documents SET content = '{\"addresses\": 7, \"\\u001b[2J\": 1e2000}'",
+                "INSERT INTO scrimp.documents SELECT 'unknown', 'n' || i, '{}' FROM generate_series(1, 25) i",
+                "INSERT INTO scrimp.documents VALUES ('applications', 'blog', '{\"max-in-flight\": 5}')");
+        // One that has never seen the valid revision finds it, too.
+        for (ConfigStore one : List.of(store, start("second"))) {
+            Waiting.until("the valid row arrives", () -> one.current().content(BLOG).isPresent());
+            assertThat(one.current().content(OLD)).contains(VALID);
+            awaitProblem(one, "the change of static-backends/old by alice at ");
+            awaitProblem(one, "6 more documents in the database are not valid");
+            assertThat(one.status().problems().toString()).doesNotContain("\u001b");
+        }
+        try (Connection connection = open("scrimp");
+                EmbeddedFiles files = files("refused")) {
+            assertThatThrownBy(() -> StoreMove.toEmbedded(connection, files, Stores.rules())).hasMessageContaining("is not valid");
+        }
+
+        String inForce = store.current().documents().get(OLD).current().id();
+        store.save(Edit.put(OLD, VALID, "bob", "").ifCurrent(inForce));
+        database.psql("alice", "DELETE FROM scrimp.documents WHERE kind = 'unknown'");
+        Waiting.until("all is well", () -> store.status().problems().isEmpty());
+    }
+
+    private void theDatabaseKeepsTheLimits() {
+        String insert = "INSERT INTO scrimp.documents ";
+        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', '../x', '{}')")).hasMessageContaining("name_is_letters");
+        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', 'x', '[]')")).hasMessageContaining("content_is_a_json_object");
+        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', 'x', jsonb_build_object('a', repeat('x', 24570)))"))
+                .hasMessageContaining("24576 are allowed");
+        // Without the trigger that logs, because that takes seconds for so much.
+        for (String rows : List.of("'{}' FROM generate_series(1, 20000) i", "jsonb_build_object('a', repeat('x', 20000)) FROM generate_series(1, 400) i")) {
+            assertThatThrownBy(() -> database.psql(
+                            "scrimp_owner",
+                            "ALTER TABLE scrimp.documents DISABLE TRIGGER capture; " + insert + "SELECT 'members', 'n' || i, " + rows))
+                    .hasMessageContaining("in total are allowed");
+        }
+    }
+
+    private void anOpenTransactionIsNotSeenAndRefusesOtherChanges() throws Exception {
+        try (Connection alice = open("alice");
+                Statement statement = alice.createStatement()) {
+            alice.setAutoCommit(false);
+            statement.execute("SET LOCAL scrimp.comment = 'launch day'");
+            statement.execute("UPDATE scrimp.documents SET content = '{\"maintenance\": {\"message\": \"a \\\"b\\\\\\\" ü\"}}' WHERE name = 'blog'");
+            assertThatThrownBy(() -> store.save(Edit.delete(OLD, "bob", ""))).hasMessageContaining("an open transaction");
+            assertThat(store.current().content(BLOG)).contains("{\"max-in-flight\":5}");
+            alice.commit();
+        }
+        Waiting.until("it arrives", () -> store.current().content(BLOG).orElseThrow().contains("maintenance"));
+        Revision latest = store.history(BLOG).get(0);
+        assertThat(latest.content()).contains("{\"maintenance\":{\"message\":\"a \\\"b\\\\\\\" ü\"}}");
+        assertThat(List.of(latest.author(), latest.comment())).containsExactly("alice", "launch day");
+        assertThat(latest).isEqualTo(latest.withId());
+    }
+
+    private void historyMovesBackAndForth() throws Exception {
+        try (Connection owner = open("scrimp_owner")) {
+            try (EmbeddedFiles files = files("moved")) {
+                StoreMove.toEmbedded(owner, files, Stores.rules());
+            }
+            try (EmbeddedFiles files = files("moved")) {
+                assertThat(files.revisions(BLOG)).containsExactlyInAnyOrderElementsOf(store.history(BLOG));
+                assertThat(files.current().content(OLD)).contains(VALID);
+                assertThat(files.current().documents().get(OLD).conflicts()).isEmpty();
+                assertThat(StoreMove.toDatabase(files, owner).revisions()).isZero();
+
+                Revision later = change(files, "{\"max-in-flight\":6}");
+                assertThat(StoreMove.toDatabase(files, owner).revisions()).isOne();
+                Waiting.until("it arrives", () -> store.history(BLOG).get(0).equals(later));
+
+                change(files, "{\"max-in-flight\":7}");
+                store.save(Edit.put(BLOG, "{\"max-in-flight\":8}", "bob", ""));
+                assertThatThrownBy(() -> StoreMove.toDatabase(files, owner)).hasMessageContaining("changed both here and in the database");
+            }
+        }
+    }
+
+    private static Revision change(EmbeddedFiles files, String content) throws Exception {
+        Revision before = files.current().documents().get(BLOG).current();
+        Revision next = Revision.of(BLOG, List.of(before), Optional.of(content), "carol", Instant.now(), "");
+        files.merge(BLOG, List.of(next), List.of());
+        return next;
+    }
+
+    private void renamingAndTruncatingAreCaptured() throws Exception {
+        database.psql("alice", "UPDATE scrimp.documents SET name = 'shop' WHERE name = 'blog'");
+        Waiting.until("it is renamed", () -> List.copyOf(store.current().contents("applications").keySet()).equals(List.of("shop")));
+        database.psql("scrimp_owner", "TRUNCATE scrimp.documents");
+        Waiting.until("all are deleted", () -> store.current().content(OLD).isEmpty());
+        assertThat(store.history(OLD).get(0).author()).isEqualTo("scrimp_owner");
+    }
+
+    private void aDamagedCopyOrAnEmptyDatabaseIsNotBelieved() throws Exception {
+        store.save(Edit.put(OLD, VALID, "bob", ""));
+        store.save(Edit.put(BLOG, "{}", "bob", ""));
+        database.psql("scrimp_owner", "TRUNCATE scrimp.changes; NOTIFY scrimp_changes");
+        awaitProblem(store, "it is empty, but this load balancer knows documents");
+        assertThat(store.current().content(OLD)).contains(VALID);
+        assertThat(refusal(Edit.put(BLOG, "{}", "", ""))).isEqualTo(StoreException.Kind.UNAVAILABLE);
+
+        Path copy = directory.resolve("first/database-copy/documents.jsonl");
+        Waiting.until("the copy is written", () -> Files.readString(copy).contains("\"content\":\"{}\""));
+        store.close();
+        database.stop();
+        try (ConfigStore again = start("first")) {
+            assertThat(again.current().content(OLD)).contains(VALID);
+        }
+        Files.write(copy, Files.readAllLines(copy).stream().filter(line -> !line.contains("applications/blog")).toList());
+        ConfigStore damaged = start("first");
+        assertThat(damaged.current().documents()).isEmpty();
+        awaitProblem(damaged, "has no copy");
+    }
+
+    private StoreException.Kind refusal(Edit edit) {
+        return catchThrowableOfType(StoreException.class, () -> store.save(edit)).kind();
+    }
+
+    private static void awaitProblem(ConfigStore store, String words) {
+        Waiting.until("the status says " + words, () -> store.status().problems().toString().contains(words));
+    }
+
+    private ConfigStore start(String name) {
+        StoreConfig config = new StoreConfig(
+                StoreConfig.Type.POSTGRESQL, Optional.of(login("scrimp")), Duration.ofHours(1), Duration.ofHours(1));
+        return rig.closing(PostgresStore.start(config, new StateDirectory(directory.resolve(name)), Stores.rules()));
+    }
+
+    private EmbeddedFiles files(String name) throws Exception {
+        return new EmbeddedFiles(new StateDirectory(directory.resolve(name)));
+    }
+
+    private Connection open(String role) throws Exception {
+        return new Database(login(role)).open("test");
+    }
+
+    /** Waits only briefly for the lock of the writers, but long for answers. */
+    private StoreConfig.Login login(String role) {
+        String url = "jdbc:postgresql://127.0.0.1:" + database.port() + "/scrimp?socketTimeout=60&connectTimeout=60";
+        return new StoreConfig.Login(url, role, Optional.of(PostgresServer.PASSWORD), Duration.ofSeconds(4));
+    }
+}

@@ -1,0 +1,153 @@
+package io.scrimplb.app.store.postgresql;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.store.DocumentContent;
+import io.scrimplb.app.store.DocumentKey;
+import io.scrimplb.app.store.Revision;
+import java.time.Instant;
+import java.util.ArrayDeque;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+/** Two load balancers pass documents on, with a clock of the test. */
+class PeerExchangeTest {
+    private final Queue<Runnable> network = new ArrayDeque<>();
+    private final Side ahead = new Side("ahead", "behind");
+    private final Side behind = new Side("behind", "ahead");
+    private long now;
+    private int pagesToLose;
+    private int pages;
+
+    private final class Side implements PeerExchange.Store {
+        private final String name;
+        private final PeerExchange exchange = new PeerExchange(this);
+        private Mirror mirror = Mirror.EMPTY;
+        private boolean reachesDatabase;
+        private long lastRead = Long.MIN_VALUE;
+
+        Side(String name, String other) {
+            this.name = name;
+            exchange.view(Set.of(other));
+        }
+
+        @Override
+        public Mirror mirror() {
+            return mirror;
+        }
+
+        @Override
+        public void adopt(Mirror newer) {
+            mirror = newer;
+        }
+
+        @Override
+        public void readSoon() {
+            lastRead = reachesDatabase ? now : lastRead;
+        }
+
+        @Override
+        public long lastRead() {
+            return lastRead;
+        }
+
+        @Override
+        public void send(String to, String note) {
+            assertThat(note.length()).isLessThanOrEqualTo(65_536);
+            if (!note.contains("\"page\"") || pages++ >= pagesToLose) {
+                network.add(() -> (to.equals("ahead") ? ahead : behind).exchange.received(name, note, now));
+            }
+        }
+    }
+
+    private void runUntil(long end) {
+        for (; now <= end; now += 100) {
+            for (Side side : List.of(ahead, behind)) {
+                side.exchange.tick(side.mirror.serial(), side.reachesDatabase, now);
+            }
+            while (!network.isEmpty()) {
+                network.remove().run();
+            }
+        }
+    }
+
+    private static Mirror.Entry entry(long serial, String name, Optional<String> content) {
+        DocumentKey key = new DocumentKey("applications", name);
+        Revision revision = Revision.of(key, List.of(), content, "alice", Instant.EPOCH, "\1".repeat(500));
+        return new Mirror.Entry(key, serial, Optional.of(revision), Optional.empty());
+    }
+
+    private static Mirror with(Mirror base, String name, String content) {
+        Mirror.Builder next = base.next();
+        next.put(entry(base.serial() + 1, name, Optional.of(content)));
+        return next.build(new Mirror.Position(base.serial() + 1, name));
+    }
+
+    @Test
+    void withoutTheDatabaseEvenTheLargestDocumentsComeFromAnotherLoadBalancerWithinASecond() {
+        String largest = "{\"a\":\"" + "\\\"".repeat((DocumentContent.MAX_CHARS - 8) / 2) + "\"}";
+        for (int i = 0; i < 5; i++) {
+            ahead.mirror = with(ahead.mirror, "app" + i, largest);
+        }
+        runUntil(PeerExchange.GRACE_MILLIS);
+        assertThat(behind.mirror.configuration()).isEqualTo(ahead.mirror.configuration());
+        assertThat(pages).isEqualTo(5);
+    }
+
+    @Test
+    void aLostPageIsAskedForAgain() {
+        ahead.mirror = with(Mirror.EMPTY, "blog", "{}");
+        pagesToLose = 1;
+        runUntil(PeerExchange.REPEAT_MILLIS + 1_000);
+        assertThat(behind.mirror.position()).isEqualTo(ahead.mirror.position());
+    }
+
+    @Test
+    void oneThatHasChangesWhichTheDatabaseLostTakesEverythingAnew() {
+        behind.mirror = with(Mirror.EMPTY, "lost", "{}");
+        ahead.mirror = with(with(Mirror.EMPTY, "blog", "{}"), "shop", "{}");
+        runUntil(1_000);
+        assertThat(behind.mirror.configuration()).isEqualTo(ahead.mirror.configuration());
+    }
+
+    @Test
+    void oneThatReachesTheDatabaseBelievesNobodyElse() {
+        ahead.mirror = with(Mirror.EMPTY, "lost", "{}");
+        behind.reachesDatabase = true;
+        runUntil(60_000);
+        assertThat(behind.mirror.serial()).isZero();
+    }
+
+    @Test
+    void damagedNotesChangeNothing() {
+        for (String note : List.of("", "[", "7", "{}", "{\"type\":\"page\",\"serial\":9}", "{\"type\":\"position\",\"serial\":9}")) {
+            behind.exchange.received("ahead", note, now);
+        }
+        runUntil(10_000);
+        assertThat(behind.mirror.serial()).isZero();
+    }
+
+    @Test
+    void whatOthersSendIsLimited() {
+        Mirror.Builder deleted = Mirror.EMPTY.next();
+        for (int i = 1; i <= Mirror.MAX_DELETED + 1; i++) {
+            deleted.put(entry(i, "app" + i, Optional.empty()));
+        }
+        assertThat(deleted.build(Mirror.Position.START).entries()).hasSize(Mirror.MAX_DELETED).noneMatch(entry -> entry.serial() == 1);
+
+        Optional<Revision> large = entry(0, "large", Optional.of("x".repeat(20_000))).inForce();
+        assertThatThrownBy(() -> fill(Mirror.MAX_CHARS / 20_000 + 1, large)).hasMessageContaining("more documents");
+        assertThatThrownBy(() -> fill(Mirror.MAX_ENTRIES + Mirror.MAX_DELETED + 1, Optional.empty())).hasMessageContaining("more documents");
+    }
+
+    private static void fill(long count, Optional<Revision> revision) {
+        Mirror.Builder entries = Mirror.EMPTY.next();
+        for (int i = 0; i < count; i++) {
+            entries.put(new Mirror.Entry(new DocumentKey("members", "m" + i), i, revision, Optional.of("not valid")));
+        }
+    }
+}
