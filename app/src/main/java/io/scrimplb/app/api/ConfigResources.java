@@ -112,8 +112,11 @@ public final class ConfigResources {
             }
         });
         StoreStatus status = store.status();
-        ObjectNode kept = json.putObject("store").put("type", status.following().isPresent() ? "postgresql" : "embedded");
-        status.following().ifPresent(following -> kept.put("way", following.way().name().toLowerCase(Locale.ROOT)).put("serial", following.serial()));
+        ObjectNode kept =
+                json.putObject("store").put("type", status.following().isPresent() ? "postgresql" : "embedded");
+        status.following()
+                .ifPresent(following -> kept.put("way", following.way().name().toLowerCase(Locale.ROOT))
+                        .put("serial", following.serial()));
         ObjectNode loadBalancers = json.putObject("load-balancers");
         status.present().forEach(loadBalancers.putArray("present")::add);
         status.away().forEach(loadBalancers.putArray("away")::add);

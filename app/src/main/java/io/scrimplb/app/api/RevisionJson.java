@@ -30,7 +30,8 @@ final class RevisionJson {
             return "conflict";
         }
         // Somebody wrote it into the database, but it is not valid.
-        boolean refused = document.conflicts().isEmpty() && revision.number() > document.current().number();
+        boolean refused = document.conflicts().isEmpty()
+                && revision.number() > document.current().number();
         return refused ? "refused" : "replaced";
     }
 

@@ -150,14 +150,19 @@ final class StoreCommand implements Callable<Integer> {
             }
         }
         try (EmbeddedFiles files = new EmbeddedFiles(state)) {
-            report(StoreMove.toEmbedded(connection, files, Stores.rules()), state.path().toString(), "embedded");
+            report(
+                    StoreMove.toEmbedded(connection, files, Stores.rules()),
+                    state.path().toString(),
+                    "embedded");
         }
     }
 
     private void report(StoreMove.Moved moved, String place, String type) {
         context.out()
-                .println("copied " + moved.documents() + " documents with " + moved.revisions() + " revisions to " + place);
+                .println("copied " + moved.documents() + " documents with " + moved.revisions() + " revisions to "
+                        + place);
         context.out()
-                .println("now set the type of the store to " + type + " and restart each load balancer, this one first");
+                .println(
+                        "now set the type of the store to " + type + " and restart each load balancer, this one first");
     }
 }

@@ -52,7 +52,8 @@ final class StoreSchema {
         if (store.is(TYPE, StoreConfig.Type.POSTGRESQL::equals) && !store.has(URL)) {
             problems.add(store.origin(TYPE), store.path(URL), "is required with type postgresql");
         }
-        if (store.is(URL, url -> url.contains("@") || url.toLowerCase(Locale.ROOT).contains("password="))) {
+        if (store.is(
+                URL, url -> url.contains("@") || url.toLowerCase(Locale.ROOT).contains("password="))) {
             problems.add(store, URL, "must not contain a login, because it is shown; use the keys user and password");
         } else if (store.is(URL, url -> !url.startsWith("jdbc:postgresql://"))) {
             problems.add(store, URL, "must look like jdbc:postgresql://HOST:5432/DATABASE");

@@ -248,8 +248,11 @@ final class ApplicationTable {
                             + "'; it is left out (allowed are up to 64 letters, digits, . _ -)");
             return null;
         }
-        int counted = applications.size() - namesBySource.getOrDefault(Offer.STATIC, Set.of()).size();
-        if (!source.equals(Offer.STATIC) && counted >= MAX_APPLICATIONS && !makeRoom(!offer.rights().unlimited(), now)) {
+        int counted = applications.size()
+                - namesBySource.getOrDefault(Offer.STATIC, Set.of()).size();
+        if (!source.equals(Offer.STATIC)
+                && counted >= MAX_APPLICATIONS
+                && !makeRoom(!offer.rights().unlimited(), now)) {
             refusals.put(
                     source,
                     "offers application " + name + ", but " + MAX_APPLICATIONS

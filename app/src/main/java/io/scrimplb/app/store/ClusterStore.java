@@ -22,8 +22,11 @@ public interface ClusterStore extends ConfigStore, MembershipEvents {
                 .toList();
         Map<String, String> names = new LinkedHashMap<>();
         for (Member member : all) {
-            long same = all.stream().filter(one -> one.name().equals(member.name())).count();
-            names.put(member.id(), same == 1 ? member.name() : member.name() + " (" + AddressText.of(member.address()) + ")");
+            long same =
+                    all.stream().filter(one -> one.name().equals(member.name())).count();
+            names.put(
+                    member.id(),
+                    same == 1 ? member.name() : member.name() + " (" + AddressText.of(member.address()) + ")");
         }
         return names;
     }

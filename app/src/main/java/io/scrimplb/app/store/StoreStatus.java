@@ -11,7 +11,8 @@ import java.util.Optional;
  * @param problems what an operator should know, one line each
  * @param following how this load balancer follows the database; empty for the embedded store
  */
-public record StoreStatus(List<String> present, List<String> away, List<String> problems, Optional<Following> following) {
+public record StoreStatus(
+        List<String> present, List<String> away, List<String> problems, Optional<Following> following) {
     /** How changes of the database reach a load balancer, the best way first. */
     public enum Way {
         /** The database notifies it. */

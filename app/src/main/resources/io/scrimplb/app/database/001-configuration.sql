@@ -10,8 +10,9 @@ CREATE TABLE scrimp.documents (
 
 CREATE TABLE scrimp.changes (
     serial        bigint      PRIMARY KEY,
-    kind          text        NOT NULL,
-    name          text        NOT NULL,
+    -- In a function that gets session_user, all texts have the collation "C". With another one, the index would not fit.
+    kind          text        NOT NULL COLLATE "C",
+    name          text        NOT NULL COLLATE "C",
     revision      text        NOT NULL,
     number        bigint      NOT NULL,
     parents       text[]      NOT NULL,
@@ -88,7 +89,7 @@ $$;
 -- Without sequential scans: the plans are made while the log may be empty, and one statement may add many rows.
 CREATE FUNCTION scrimp.capture() RETURNS trigger
 LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp SET enable_seqscan = off
-SET standard_conforming_strings = on AS $$
+SET jit = off SET standard_conforming_strings = on AS $$
 DECLARE
     why text := coalesce(current_setting('scrimp.comment', true), '');
 BEGIN

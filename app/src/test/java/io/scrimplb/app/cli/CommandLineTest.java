@@ -169,6 +169,9 @@ class CommandLineTest {
                 "explain --help",
                 "drain --help",
                 "healthcheck --help",
+                "store --help",
+                "store migrate --help",
+                "store move --help",
                 "jvm-options --help"
             })
     void helpIsOneScreenWithAnExample(String line) {
@@ -177,7 +180,7 @@ class CommandLineTest {
         assertThat(out.toString())
                 .contains("Usage:")
                 .containsPattern(
-                        "scrimp (demo|lb|backend|validate|config|secret|token|health|explain)|drain|healthcheck|jvm-options");
+                        "scrimp (demo|lb|backend|validate|config|secret|token|health|explain|store)|drain|healthcheck|jvm-options");
         assertThat(err.toString()).isEmpty();
     }
 

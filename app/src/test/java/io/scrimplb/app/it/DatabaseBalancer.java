@@ -34,7 +34,8 @@ final class DatabaseBalancer {
      * @param clusterPorts of all load balancers
      * @param hosts of the database, as in its URL
      */
-    DatabaseBalancer(Rig rig, Path directory, int clusterPort, List<Integer> clusterPorts, String hosts) throws IOException {
+    DatabaseBalancer(Rig rig, Path directory, int clusterPort, List<Integer> clusterPorts, String hosts)
+            throws IOException {
         this.rig = rig;
         this.directory = Files.createDirectories(directory);
         config.put("bind-address", "127.0.0.1").put("port", clusterPort).put("admin-address", "127.0.0.1:" + admin);
@@ -48,7 +49,9 @@ final class DatabaseBalancer {
 
     /** Gives it the application {@code own} at a port that no other load balancer has. */
     void ownApplication(int... endpoints) {
-        ObjectNode own = config.withObjectProperty("load-balancer-config").putArray("static-backends").addObject();
+        ObjectNode own = config.withObjectProperty("load-balancer-config")
+                .putArray("static-backends")
+                .addObject();
         own.put("name", "own").put("listen-port", listen).put("balance", "round-robin");
         for (int endpoint : endpoints) {
             own.withArrayProperty("addresses").add("127.0.0.1:" + endpoint);
@@ -65,13 +68,16 @@ final class DatabaseBalancer {
     }
 
     private String file() throws IOException {
-        return Files.writeString(directory.resolve("lb.json"), config.toString()).toString();
+        return Files.writeString(directory.resolve("lb.json"), config.toString())
+                .toString();
     }
 
     Scrimp start(String... jvm) throws IOException {
         List<String> arguments = new ArrayList<>(List.of("lb", "-c", file()));
         clusterPorts.forEach(port -> arguments.addAll(List.of("--join", "127.0.0.1:" + port)));
-        process = rig.scrimp(arguments.toArray(String[]::new)).jvm(Rig.smallJvmWith(jvm)).start();
+        process = rig.scrimp(arguments.toArray(String[]::new))
+                .jvm(Rig.smallJvmWith(jvm))
+                .start();
         return process;
     }
 
@@ -88,7 +94,9 @@ final class DatabaseBalancer {
     Scrimp storeCommand(String arguments) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of(("store " + arguments).split(" ", -1)));
         words.addAll(List.of("-c", file()));
-        return rig.scrimp(words.toArray(String[]::new)).environment("PGPASSWORD", PostgresServer.PASSWORD).run();
+        return rig.scrimp(words.toArray(String[]::new))
+                .environment("PGPASSWORD", PostgresServer.PASSWORD)
+                .run();
     }
 
     /** @param path below {@code /api/v1/} */

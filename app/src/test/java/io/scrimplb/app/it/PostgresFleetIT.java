@@ -57,7 +57,10 @@ class PostgresFleetIT {
             String hosts = "127.0.0.1:" + relay.port() + ",127.0.0.1:" + standby.port();
             DatabaseBalancer balancer = new DatabaseBalancer(rig, directory.resolve("lb" + port), port, ports, hosts);
             if (!REAL_TIMES) {
-                balancer.store().put("timeout", "1s").put("probe-interval", "300ms").put("pull-interval", "2s");
+                balancer.store()
+                        .put("timeout", "1s")
+                        .put("probe-interval", "300ms")
+                        .put("pull-interval", "2s");
             }
             all.add(balancer);
         }
@@ -81,13 +84,16 @@ class PostgresFleetIT {
         String decision = "{\"endpoints\":{\"127.0.0.1:" + disabled + "\":{\"state\":\"disabled\"}}}";
         assertThat(first.send("PUT", "applications/own", decision).statusCode()).isEqualTo(200);
         String backend = "{\"listen-port\":%d,\"domains\":[\"blog.test\"],\"addresses\":[\"127.0.0.1:%d\"]}";
-        assertThat(first.send("PUT", "static-backends/blog", backend.formatted(listen, endpoint)).statusCode()).isEqualTo(200);
+        assertThat(first.send("PUT", "static-backends/blog", backend.formatted(listen, endpoint))
+                        .statusCode())
+                .isEqualTo(200);
         console(first);
         console(first);
         JsonNode history = history(first);
         assertThat(history).hasSize(2);
 
-        assertThat(first.storeCommand("move --to postgresql --owner scrimp_owner").stdout())
+        assertThat(first.storeCommand("move --to postgresql --owner scrimp_owner")
+                        .stdout())
                 .contains("copied 3 documents with 4 revisions to the database");
         database.allowAlice();
         first.process().term();
@@ -106,12 +112,23 @@ class PostgresFleetIT {
         arrives("by the console", start);
         psql("by psql");
         assertThat(history(all.get(2)).get(0).path("author").asText()).isEqualTo("alice");
+
+        database.psql("alice", upsert("blog", -1));
+        Waiting.until(
+                "the history shows it",
+                () -> history(all.get(2)).get(0).path("state").asText().equals("refused"));
+        Waiting.until(
+                "the status names it", () -> all.get(2).problems().contains("the change of " + BLOG + " by alice"));
+        assertThat(all.get(2).get("config/" + BLOG).path("max-in-flight").asInt())
+                .isEqualTo(value);
     }
 
     private void notificationsAreLost() throws Exception {
         relays.forEach(relay -> relay.lose(Loses.NOTIFICATIONS));
         Figures.tell("half-dead notifications are noticed after", ways("pull", "pull", "pull"));
-        Waiting.until("the status says so", () -> all.get(0).problems().contains("notifications of the database do not arrive"));
+        Waiting.until(
+                "the status says so",
+                () -> all.get(0).problems().contains("notifications of the database do not arrive"));
         psql("by psql without notifications");
         long start = System.nanoTime();
         console(all.get(0));
@@ -163,13 +180,20 @@ class PostgresFleetIT {
         assertThat(database.psql("scrimp", written, forks)).isEqualTo(CHANGES + "\n0");
         long last = Long.parseLong(database.psql("scrimp", "SELECT max(serial) FROM scrimp.changes"));
         for (DatabaseBalancer balancer : all) {
-            Waiting.until("it has the last change", () -> balancer.summary().path("store").path("serial").asLong() == last);
-            assertThat(balancer.get("config").path("documents")).isEqualTo(all.get(0).get("config").path("documents"));
+            Waiting.until(
+                    "it has the last change",
+                    () -> balancer.summary().path("store").path("serial").asLong() == last);
+            assertThat(balancer.get("config").path("documents"))
+                    .isEqualTo(all.get(0).get("config").path("documents"));
         }
         for (int i = 0; i < 5; i++) {
-            String row = database.psql("alice", "SELECT content -> 'max-in-flight' FROM scrimp.documents WHERE name = 'app" + i + "'");
+            String row = database.psql(
+                    "alice", "SELECT content -> 'max-in-flight' FROM scrimp.documents WHERE name = 'app" + i + "'");
             for (DatabaseBalancer balancer : all) {
-                assertThat(balancer.get("config/applications/app" + i).path("max-in-flight").asText()).isEqualTo(row);
+                assertThat(balancer.get("config/applications/app" + i)
+                                .path("max-in-flight")
+                                .asText())
+                        .isEqualTo(row);
             }
         }
     }
@@ -191,7 +215,9 @@ class PostgresFleetIT {
         assertThat(refused.body()).contains("the change is not saved");
         for (DatabaseBalancer balancer : all) {
             Path copy = balancer.copy();
-            Waiting.until("its copy is written", () -> Files.readString(copy).contains("\\\"max-in-flight\\\":" + value + "}"));
+            Waiting.until(
+                    "its copy is written",
+                    () -> Files.readString(copy).contains("\\\"max-in-flight\\\":" + value + "}"));
             balancer.process().kill();
             balancer.process().awaitExit();
         }
@@ -199,8 +225,11 @@ class PostgresFleetIT {
         ways("copy", "copy", "copy");
         for (DatabaseBalancer balancer : all) {
             balancer.process().awaitLog("this load balancer serves its last good copy");
-            assertThat(balancer.get("config/" + BLOG).path("max-in-flight").asInt()).isEqualTo(value);
-            Waiting.until("it routes", () -> balancer.get("status").path("applications").toString().contains("blog.test"));
+            assertThat(balancer.get("config/" + BLOG).path("max-in-flight").asInt())
+                    .isEqualTo(value);
+            Waiting.until(
+                    "it routes",
+                    () -> balancer.get("status").path("applications").toString().contains("blog.test"));
             Waiting.until("it serves", () -> balancer.ownAnswer().equals("hello"));
             assertThat(List.of(balancer.ownAnswer(), balancer.ownAnswer())).containsOnly("hello");
         }
@@ -218,7 +247,8 @@ class PostgresFleetIT {
         Waiting.until("the standby follows", () -> standby.psql("scrimp", last).equals(serial));
         standby.stop();
         put(all.get(0), "applications/lost", 1);
-        Waiting.until("another has it", () -> all.get(2).get("config").toString().contains("applications/lost"));
+        Waiting.until(
+                "another has it", () -> all.get(2).get("config").toString().contains("applications/lost"));
         database.stop();
         standby.start();
         standby.promote();
@@ -226,7 +256,9 @@ class PostgresFleetIT {
         psql("by psql right after a failover");
         ways("push", "push", "push");
         for (DatabaseBalancer balancer : all) {
-            Waiting.until("the database counts", () -> !balancer.get("config").toString().contains("applications/lost"));
+            Waiting.until(
+                    "the database counts",
+                    () -> !balancer.get("config").toString().contains("applications/lost"));
         }
         long start = System.nanoTime();
         console(all.get(2));
@@ -250,7 +282,9 @@ class PostgresFleetIT {
         all.get(1).store().put("type", "embedded");
         all.get(1).start();
         for (DatabaseBalancer balancer : all.subList(0, 2)) {
-            Waiting.until("it has all documents", () -> balancer.get("config").path("documents").equals(documents));
+            Waiting.until(
+                    "it has all documents",
+                    () -> balancer.get("config").path("documents").equals(documents));
             assertThat(history(balancer)).isEqualTo(history);
         }
     }
@@ -261,13 +295,22 @@ class PostgresFleetIT {
             balancer.start();
         }
         for (DatabaseBalancer balancer : all) {
-            Waiting.until("they are one cluster", () -> balancer.summary().path("load-balancers").path("present").size() == 3);
+            Waiting.until(
+                    "they are one cluster",
+                    () -> balancer.summary()
+                                    .path("load-balancers")
+                                    .path("present")
+                                    .size()
+                            == 3);
         }
     }
 
     private Duration ways(String... expected) {
-        return Waiting.until("the ways are " + List.of(expected), PATIENCE, () -> List.of(all.get(0).way(), all.get(1).way(), all.get(2).way())
-                .equals(List.of(expected)));
+        return Waiting.until(
+                "the ways are " + List.of(expected),
+                PATIENCE,
+                () -> List.of(all.get(0).way(), all.get(1).way(), all.get(2).way())
+                        .equals(List.of(expected)));
     }
 
     private String console(DatabaseBalancer balancer) {
@@ -302,7 +345,10 @@ class PostgresFleetIT {
 
     private void arrives(String how, long start) {
         for (DatabaseBalancer balancer : all) {
-            Waiting.until("a change " + how + " arrives", PATIENCE, () -> balancer.get("config/" + BLOG).path("max-in-flight").asInt() == value);
+            Waiting.until(
+                    "a change " + how + " arrives",
+                    PATIENCE,
+                    () -> balancer.get("config/" + BLOG).path("max-in-flight").asInt() == value);
         }
         Figures.tell("all three have a change " + how + " after", Figures.since(start));
     }

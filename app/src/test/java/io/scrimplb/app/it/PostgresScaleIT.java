@@ -28,11 +28,14 @@ class PostgresScaleIT {
         PostgresServer database = PostgresServer.create(rig);
         int port = Ports.any();
         int listen = Ports.listen();
-        DatabaseBalancer balancer = new DatabaseBalancer(rig, directory, port, List.of(port), "127.0.0.1:" + database.port());
+        DatabaseBalancer balancer =
+                new DatabaseBalancer(rig, directory, port, List.of(port), "127.0.0.1:" + database.port());
         balancer.store().put("type", "postgresql").put("timeout", "30s");
         assertThat(balancer.storeCommand("migrate --owner scrimp_owner").stdout())
                 .containsExactly("the tables are now at version 1, and scrimp may use them");
-        List<Integer> endpoints = List.of(rig.closing(TestEndpoint.named("0")).port(), rig.closing(TestEndpoint.named("1")).port());
+        List<Integer> endpoints = List.of(
+                rig.closing(TestEndpoint.named("0")).port(),
+                rig.closing(TestEndpoint.named("1")).port());
         long start = System.nanoTime();
         database.psql(
                 "scrimp_owner",
@@ -48,6 +51,7 @@ class PostgresScaleIT {
         Waiting.routed(listen, "app" + APPLICATIONS + ".test", "0");
 
         List<Duration> changes = new ArrayList<>();
+        Duration before = processorTime(process);
         for (int i = 1; i <= 3; i++) {
             database.psql(
                     "scrimp_owner",
@@ -56,6 +60,9 @@ class PostgresScaleIT {
             changes.add(Waiting.routed(listen, "app7.test", "" + i % 2));
         }
         Figures.tell("one change until requests follow it", changes);
+        Figures.tell(
+                "processor time for one change",
+                processorTime(process).minus(before).dividedBy(changes.size()));
         try (ResidentMemory memory = new ResidentMemory(process.pid())) {
             Figures.tell("resident memory with " + HEAP, memory.nowKiB() / 1024 + " MiB");
         }
@@ -65,5 +72,11 @@ class PostgresScaleIT {
         database.stop();
         balancer.start(HEAP);
         Figures.tell("first answer after a restart without the database", Waiting.routed(listen, last, "0"));
+    }
+
+    private static Duration processorTime(Scrimp process) {
+        return ProcessHandle.of(process.pid())
+                .flatMap(handle -> handle.info().totalCpuDuration())
+                .orElseThrow();
     }
 }

@@ -66,7 +66,20 @@ final class PostgresServer implements AutoCloseable {
     /** Makes this server's standby, which follows it until it is promoted. Not started yet. */
     PostgresServer standby(Rig rig) throws Exception {
         PostgresServer made = rig.closing(new PostgresServer());
-        made.run("pg_basebackup", "-D", "data", "-R", "-c", "fast", "-N", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres");
+        made.run(
+                "pg_basebackup",
+                "-D",
+                "data",
+                "-R",
+                "-c",
+                "fast",
+                "-N",
+                "-h",
+                "127.0.0.1",
+                "-p",
+                "" + port,
+                "-U",
+                "postgres");
         return made;
     }
 
@@ -76,7 +89,11 @@ final class PostgresServer implements AutoCloseable {
             String reason = "PostgreSQL is missing: apt-get install postgresql";
             return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
         }
-        return Arrays.stream(versions).max(Comparator.naturalOrder()).orElseThrow().toPath().resolve("bin");
+        return Arrays.stream(versions)
+                .max(Comparator.naturalOrder())
+                .orElseThrow()
+                .toPath()
+                .resolve("bin");
     }
 
     int port() {
@@ -87,7 +104,9 @@ final class PostgresServer implements AutoCloseable {
         server = command("postgres", "-D", "data", "-p", "" + port)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
-        Waiting.until("PostgreSQL answers", () -> run("pg_isready", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres") != null);
+        Waiting.until(
+                "PostgreSQL answers",
+                () -> run("pg_isready", "-h", "127.0.0.1", "-p", "" + port, "-U", "postgres") != null);
     }
 
     /** As in a crash: no client is told, and no standby is waited for. */
@@ -108,7 +127,8 @@ final class PostgresServer implements AutoCloseable {
     void freeze() throws Exception {
         if (server != null) {
             signal("STOP", List.of(server.pid()));
-            List<Long> all = new ArrayList<>(server.descendants().map(ProcessHandle::pid).toList());
+            List<Long> all =
+                    new ArrayList<>(server.descendants().map(ProcessHandle::pid).toList());
             all.add(server.pid());
             frozen = all;
             signal("STOP", all);
@@ -122,12 +142,16 @@ final class PostgresServer implements AutoCloseable {
 
     private static void signal(String name, List<Long> processes) throws Exception {
         String ids = String.join(" ", processes.stream().map(String::valueOf).toList());
-        new ProcessBuilder("sh", "-c", "kill -" + name + " " + ids + " 2>/dev/null").start().waitFor();
+        new ProcessBuilder("sh", "-c", "kill -" + name + " " + ids + " 2>/dev/null")
+                .start()
+                .waitFor();
     }
 
     /** Lets alice change documents, as the page describes it. */
     void allowAlice() throws Exception {
-        psql("scrimp_owner", "GRANT USAGE ON SCHEMA scrimp TO alice; GRANT SELECT, INSERT, UPDATE, DELETE ON scrimp.documents TO alice");
+        psql(
+                "scrimp_owner",
+                "GRANT USAGE ON SCHEMA scrimp TO alice; GRANT SELECT, INSERT, UPDATE, DELETE ON scrimp.documents TO alice");
     }
 
     /**
@@ -144,8 +168,19 @@ final class PostgresServer implements AutoCloseable {
     }
 
     private List<String> psqlCommand(String role, String database) {
-        return new ArrayList<>(
-                List.of("psql", "-XqAt", "-v", "ON_ERROR_STOP=1", "-h", "127.0.0.1", "-p", "" + port, "-U", role, "-d", database));
+        return new ArrayList<>(List.of(
+                "psql",
+                "-XqAt",
+                "-v",
+                "ON_ERROR_STOP=1",
+                "-h",
+                "127.0.0.1",
+                "-p",
+                "" + port,
+                "-U",
+                role,
+                "-d",
+                database));
     }
 
     private String run(String... arguments) throws IOException, InterruptedException {
@@ -163,7 +198,8 @@ final class PostgresServer implements AutoCloseable {
                 ROOT ? List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups") : List.of());
         command.add(programs.resolve(arguments[0]).toString());
         command.addAll(List.of(arguments).subList(1, arguments.length));
-        ProcessBuilder builder = new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
+        ProcessBuilder builder =
+                new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
         builder.environment().keySet().removeIf(name -> name.startsWith("PG") || name.startsWith("LC_"));
         builder.environment().put("LANG", "C.UTF-8");
         builder.environment().put("PGPASSWORD", PASSWORD);
@@ -175,6 +211,7 @@ final class PostgresServer implements AutoCloseable {
     public void close() throws Exception {
         thaw();
         stop();
-        assertThat(new ProcessBuilder("rm", "-rf", directory.toString()).start().waitFor()).isZero();
+        assertThat(new ProcessBuilder("rm", "-rf", directory.toString()).start().waitFor())
+                .isZero();
     }
 }

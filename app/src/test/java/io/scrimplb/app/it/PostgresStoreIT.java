@@ -68,26 +68,34 @@ class PostgresStoreIT {
     }
 
     private void editsAreCheckedAsInTheEmbeddedStore() throws Exception {
-        Revision first = store.save(Edit.put(OLD, VALID, "bob", "größer").ifCurrent(Edit.NO_DOCUMENT)).revision();
+        Revision first = store.save(Edit.put(OLD, VALID, "bob", "größer").ifCurrent(Edit.NO_DOCUMENT))
+                .revision();
         assertThat(first).isEqualTo(first.withId());
         assertThat(store.current().content(OLD)).contains(VALID);
         assertThat(store.save(Edit.put(OLD, VALID, "carol", "")).revision()).isEqualTo(first);
-        assertThat(refusal(Edit.put(OLD, VALID, "", "").ifCurrent(Edit.NO_DOCUMENT))).isEqualTo(StoreException.Kind.CHANGED);
+        assertThat(refusal(Edit.put(OLD, VALID, "", "").ifCurrent(Edit.NO_DOCUMENT)))
+                .isEqualTo(StoreException.Kind.CHANGED);
         assertThat(refusal(Edit.delete(BLOG, "", ""))).isEqualTo(StoreException.Kind.CHANGED);
         assertThat(refusal(Edit.put(BLOG, "{\"max-in-flight\":-1}", "", ""))).isEqualTo(StoreException.Kind.INVALID);
         assertThat(refusal(Edit.put(BLOG, "{}", "", "\0"))).isEqualTo(StoreException.Kind.INVALID);
         // What a load balancer calls if somebody was faster between its read and its write.
-        assertThat(database.psql("scrimp", "SELECT serial FROM scrimp.save('static-backends', 'old', '{}', '', '', 0)")).isEmpty();
+        assertThat(database.psql("scrimp", "SELECT serial FROM scrimp.save('static-backends', 'old', '{}', '', '', 0)"))
+                .isEmpty();
     }
 
     private void rolesHaveFewRights() {
         for (String role : List.of("scrimp", "alice")) {
-            for (String sql : List.of("DELETE FROM scrimp.changes", "CREATE TABLE scrimp.mine ()", "SELECT scrimp.log_change('a', 'b', '{}', 'bob', '')")) {
+            for (String sql : List.of(
+                    "DELETE FROM scrimp.changes",
+                    "CREATE TABLE scrimp.mine ()",
+                    "SELECT scrimp.log_change('a', 'b', '{}', 'bob', '')")) {
                 assertThatThrownBy(() -> database.psql(role, sql)).hasMessageContaining("permission denied");
             }
         }
-        assertThatThrownBy(() -> database.psql("scrimp", "DELETE FROM scrimp.documents")).hasMessageContaining("permission denied");
-        assertThatThrownBy(() -> database.psql("alice", "SELECT scrimp.save('a', 'b', '{}', 'bob', '', 0)")).hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> database.psql("scrimp", "DELETE FROM scrimp.documents"))
+                .hasMessageContaining("permission denied");
+        assertThatThrownBy(() -> database.psql("alice", "SELECT scrimp.save('a', 'b', '{}', 'bob', '', 0)"))
+                .hasMessageContaining("permission denied");
     }
 
     private void anInvalidRowLeavesTheRevisionBefore() throws Exception {
@@ -100,7 +108,8 @@ class PostgresStoreIT {
                 "INSERT INTO scrimp.documents VALUES ('applications', 'blog', '{\"max-in-flight\": 5}')");
         // One that has never seen the valid revision finds it, too.
         for (ConfigStore one : List.of(store, start("second"))) {
-            Waiting.until("the valid row arrives", () -> one.current().content(BLOG).isPresent());
+            Waiting.until(
+                    "the valid row arrives", () -> one.current().content(BLOG).isPresent());
             assertThat(one.current().content(OLD)).contains(VALID);
             awaitProblem(one, "the change of static-backends/old by alice at ");
             awaitProblem(one, "6 more documents in the database are not valid");
@@ -108,7 +117,8 @@ class PostgresStoreIT {
         }
         try (Connection connection = open("scrimp");
                 EmbeddedFiles files = files("refused")) {
-            assertThatThrownBy(() -> StoreMove.toEmbedded(connection, files, Stores.rules())).hasMessageContaining("is not valid");
+            assertThatThrownBy(() -> StoreMove.toEmbedded(connection, files, Stores.rules()))
+                    .hasMessageContaining("is not valid");
         }
 
         String inForce = store.current().documents().get(OLD).current().id();
@@ -119,15 +129,21 @@ class PostgresStoreIT {
 
     private void theDatabaseKeepsTheLimits() {
         String insert = "INSERT INTO scrimp.documents ";
-        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', '../x', '{}')")).hasMessageContaining("name_is_letters");
-        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', 'x', '[]')")).hasMessageContaining("content_is_a_json_object");
-        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', 'x', jsonb_build_object('a', repeat('x', 24570)))"))
+        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', '../x', '{}')"))
+                .hasMessageContaining("name_is_letters");
+        assertThatThrownBy(() -> database.psql("alice", insert + "VALUES ('members', 'x', '[]')"))
+                .hasMessageContaining("content_is_a_json_object");
+        assertThatThrownBy(() -> database.psql(
+                        "alice", insert + "VALUES ('members', 'x', jsonb_build_object('a', repeat('x', 24570)))"))
                 .hasMessageContaining("24576 are allowed");
         // Without the trigger that logs, because that takes seconds for so much.
-        for (String rows : List.of("'{}' FROM generate_series(1, 20000) i", "jsonb_build_object('a', repeat('x', 20000)) FROM generate_series(1, 400) i")) {
+        for (String rows : List.of(
+                "'{}' FROM generate_series(1, 20000) i",
+                "jsonb_build_object('a', repeat('x', 20000)) FROM generate_series(1, 400) i")) {
             assertThatThrownBy(() -> database.psql(
                             "scrimp_owner",
-                            "ALTER TABLE scrimp.documents DISABLE TRIGGER capture; " + insert + "SELECT 'members', 'n' || i, " + rows))
+                            "ALTER TABLE scrimp.documents DISABLE TRIGGER capture; " + insert
+                                    + "SELECT 'members', 'n' || i, " + rows))
                     .hasMessageContaining("in total are allowed");
         }
     }
@@ -137,12 +153,15 @@ class PostgresStoreIT {
                 Statement statement = alice.createStatement()) {
             alice.setAutoCommit(false);
             statement.execute("SET LOCAL scrimp.comment = 'launch day'");
-            statement.execute("UPDATE scrimp.documents SET content = '{\"maintenance\": {\"message\": \"a \\\"b\\\\\\\" ü\"}}' WHERE name = 'blog'");
-            assertThatThrownBy(() -> store.save(Edit.delete(OLD, "bob", ""))).hasMessageContaining("an open transaction");
+            statement.execute(
+                    "UPDATE scrimp.documents SET content = '{\"maintenance\": {\"message\": \"a \\\"b\\\\\\\" ü\"}}' WHERE name = 'blog'");
+            assertThatThrownBy(() -> store.save(Edit.delete(OLD, "bob", "")))
+                    .hasMessageContaining("an open transaction");
             assertThat(store.current().content(BLOG)).contains("{\"max-in-flight\":5}");
             alice.commit();
         }
-        Waiting.until("it arrives", () -> store.current().content(BLOG).orElseThrow().contains("maintenance"));
+        Waiting.until(
+                "it arrives", () -> store.current().content(BLOG).orElseThrow().contains("maintenance"));
         Revision latest = store.history(BLOG).get(0);
         assertThat(latest.content()).contains("{\"maintenance\":{\"message\":\"a \\\"b\\\\\\\" ü\"}}");
         assertThat(List.of(latest.author(), latest.comment())).containsExactly("alice", "launch day");
@@ -166,7 +185,8 @@ class PostgresStoreIT {
 
                 change(files, "{\"max-in-flight\":7}");
                 store.save(Edit.put(BLOG, "{\"max-in-flight\":8}", "bob", ""));
-                assertThatThrownBy(() -> StoreMove.toDatabase(files, owner)).hasMessageContaining("changed both here and in the database");
+                assertThatThrownBy(() -> StoreMove.toDatabase(files, owner))
+                        .hasMessageContaining("changed both here and in the database");
             }
         }
     }
@@ -180,7 +200,10 @@ class PostgresStoreIT {
 
     private void renamingAndTruncatingAreCaptured() throws Exception {
         database.psql("alice", "UPDATE scrimp.documents SET name = 'shop' WHERE name = 'blog'");
-        Waiting.until("it is renamed", () -> List.copyOf(store.current().contents("applications").keySet()).equals(List.of("shop")));
+        Waiting.until(
+                "it is renamed",
+                () -> List.copyOf(store.current().contents("applications").keySet())
+                        .equals(List.of("shop")));
         database.psql("scrimp_owner", "TRUNCATE scrimp.documents");
         Waiting.until("all are deleted", () -> store.current().content(OLD).isEmpty());
         assertThat(store.history(OLD).get(0).author()).isEqualTo("scrimp_owner");
@@ -201,18 +224,25 @@ class PostgresStoreIT {
         try (ConfigStore again = start("first")) {
             assertThat(again.current().content(OLD)).contains(VALID);
         }
-        Files.write(copy, Files.readAllLines(copy).stream().filter(line -> !line.contains("applications/blog")).toList());
+        Files.write(
+                copy,
+                Files.readAllLines(copy).stream()
+                        .filter(line -> !line.contains("applications/blog"))
+                        .toList());
         ConfigStore damaged = start("first");
         assertThat(damaged.current().documents()).isEmpty();
         awaitProblem(damaged, "has no copy");
     }
 
     private StoreException.Kind refusal(Edit edit) {
-        return catchThrowableOfType(StoreException.class, () -> store.save(edit)).kind();
+        return catchThrowableOfType(StoreException.class, () -> store.save(edit))
+                .kind();
     }
 
     private static void awaitProblem(ConfigStore store, String words) {
-        Waiting.until("the status says " + words, () -> store.status().problems().toString().contains(words));
+        Waiting.until(
+                "the status says " + words,
+                () -> store.status().problems().toString().contains(words));
     }
 
     private ConfigStore start(String name) {

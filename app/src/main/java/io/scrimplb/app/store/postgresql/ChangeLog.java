@@ -32,7 +32,8 @@ final class ChangeLog {
     private static final int FETCH_ROWS = 200;
 
     private static final int MAX_REASON_CHARS = 300;
-    private static final String OF_DOCUMENT = "SELECT * FROM scrimp.changes WHERE kind = ? AND name = ? ORDER BY number DESC, serial DESC";
+    private static final String OF_DOCUMENT =
+            "SELECT * FROM scrimp.changes WHERE kind = ? AND name = ? ORDER BY number DESC, serial DESC";
     private static final Logger LOG = LoggerFactory.getLogger(ChangeLog.class);
 
     /**
@@ -99,7 +100,7 @@ final class ChangeLog {
                         connection,
                         "SELECT * FROM scrimp.changes c WHERE serial > ? AND serial = (SELECT serial FROM scrimp.changes"
                                 + " WHERE kind = c.kind AND name = c.name ORDER BY number DESC, serial DESC LIMIT 1)"
- + " ORDER BY serial",
+                                + " ORDER BY serial",
                         base.serial());
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
@@ -174,8 +175,7 @@ final class ChangeLog {
     /** The latest revisions of a document as they were written, the newest first. */
     static List<Revision> history(Connection connection, DocumentKey key, int limit) throws SQLException {
         List<Revision> revisions = new ArrayList<>();
-        try (PreparedStatement query =
-                        prepare(connection, OF_DOCUMENT + " LIMIT ?", key.kind(), key.name(), limit);
+        try (PreparedStatement query = prepare(connection, OF_DOCUMENT + " LIMIT ?", key.kind(), key.name(), limit);
                 ResultSet rows = query.executeQuery()) {
             while (rows.next()) {
                 revisions.add(change(rows).revision());
@@ -192,7 +192,8 @@ final class ChangeLog {
      * @param lockWait how long to wait for other writers
      * @return the latest change of the document; empty if it was changed after {@code seen}
      */
-    static Optional<Change> save(Connection connection, Edit edit, Optional<String> content, long seen, Duration lockWait)
+    static Optional<Change> save(
+            Connection connection, Edit edit, Optional<String> content, long seen, Duration lockWait)
             throws SQLException {
         // One round trip and one transaction: a load balancer that hangs must not keep the lock of all writers.
         try (PreparedStatement call = prepare(

@@ -174,7 +174,8 @@ final class Follower {
             tell(plan::listening);
             while (isOpen()) {
                 // Never notices a connection that is half dead. The probe does, and then aborts it.
-                for (PGNotification notification : opened.unwrap(PGConnection.class).getNotifications(0)) {
+                for (PGNotification notification :
+                        opened.unwrap(PGConnection.class).getNotifications(0)) {
                     heard = true;
                     tell(notification.getName().equals(probes) ? plan::probeHeard : plan::changed);
                 }

@@ -60,7 +60,8 @@ final class LastGoodCopy {
         }
         StringBuilder text = new StringBuilder(MirrorJson.text(MirrorJson.head(mirror))).append('\n');
         mirror.entries()
-                .forEach(entry -> text.append(MirrorJson.text(MirrorJson.write(entry))).append('\n'));
+                .forEach(entry ->
+                        text.append(MirrorJson.text(MirrorJson.write(entry))).append('\n'));
         try {
             directory.write(FILE, text.toString());
             written = mirror;

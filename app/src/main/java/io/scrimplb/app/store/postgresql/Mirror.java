@@ -63,7 +63,8 @@ final class Mirror {
         for (Entry entry : entries.values()) {
             entry.inForce().ifPresent(revision -> documents.put(entry.key(), new Document(revision, List.of())));
             if (!entry.deleted()) {
-                sum += entry.serial() * entry.inForce().map(Revision::id).orElse("-").hashCode();
+                sum += entry.serial()
+                        * entry.inForce().map(Revision::id).orElse("-").hashCode();
             }
         }
         this.configuration = new Configuration(documents);

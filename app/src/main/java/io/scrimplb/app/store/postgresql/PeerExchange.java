@@ -111,8 +111,10 @@ final class PeerExchange {
      * @param connected whether this load balancer can use the database
      */
     void tick(long serial, boolean connected, long now) {
-        String position = MirrorJson.text(
-                MirrorJson.object().put("type", "position").put("serial", serial).put("connected", connected));
+        String position = MirrorJson.text(MirrorJson.object()
+                .put("type", "position")
+                .put("serial", serial)
+                .put("connected", connected));
         if (!position.equals(told) || now - toldAt >= REPEAT_MILLIS) {
             told = position;
             toldAt = now;
@@ -142,7 +144,9 @@ final class PeerExchange {
     private void ask(Transfer next, long now) {
         transfer = next;
         next.askedAt = now;
-        store.send(next.from, MirrorJson.text(MirrorJson.object().put("type", "ask").put("after", next.after)));
+        store.send(
+                next.from,
+                MirrorJson.text(MirrorJson.object().put("type", "ask").put("after", next.after)));
     }
 
     /** A note from another load balancer. */
@@ -168,7 +172,13 @@ final class PeerExchange {
         long serial = note.path("serial").asLong();
         Peer before = peers.get(from);
         boolean stillAhead = before != null && before.serial() > own && store.lastRead() < before.heardAt();
-        peers.put(from, new Peer(serial, note.path("connected").asBoolean(), now, before != null && stillAhead ? before.aheadSince() : now));
+        peers.put(
+                from,
+                new Peer(
+                        serial,
+                        note.path("connected").asBoolean(),
+                        now,
+                        before != null && stillAhead ? before.aheadSince() : now));
         if (before == null) {
             // It may have missed the position of this one, because it did not know this one yet.
             told = "";
@@ -201,7 +211,9 @@ final class PeerExchange {
 
     private void page(String from, JsonNode page, long now) {
         Transfer running = transfer;
-        if (running == null || !running.from.equals(from) || running.after != page.path("after").asLong()) {
+        if (running == null
+                || !running.from.equals(from)
+                || running.after != page.path("after").asLong()) {
             return;
         }
         for (JsonNode json : page.path("entries")) {

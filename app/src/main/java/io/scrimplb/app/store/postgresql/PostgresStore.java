@@ -241,7 +241,8 @@ public final class PostgresStore implements ClusterStore {
     @Override
     public void viewChanged(ClusterView view) {
         Map<String, String> names = new HashMap<>(ClusterStore.loadBalancerNames(view));
-        String own = Optional.ofNullable(names.remove(view.self().id())).orElse(view.self().name());
+        String own = Optional.ofNullable(names.remove(view.self().id()))
+                .orElse(view.self().name());
         execute(() -> {
             ownName = own;
             otherNames = names;

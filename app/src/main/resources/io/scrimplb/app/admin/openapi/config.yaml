@@ -15,7 +15,7 @@ paths:
             application/json:
               schema:
                 type: object
-                required: [documents, load-balancers, problems]
+                required: [documents, store, load-balancers, problems]
                 properties:
                   documents:
                     type: array
@@ -31,6 +31,13 @@ paths:
                         time: {$ref: "#/components/schemas/Time"}
                         comment: {type: string}
                         deleted: {type: boolean}
+                  store:
+                    type: object
+                    required: [type]
+                    properties:
+                      type: {enum: [embedded, postgresql]}
+                      way: {enum: [push, pull, cluster, copy], description: How changes of the database reach this load balancer now}
+                      serial: {type: integer, description: The latest change of the database that this load balancer has}
                   load-balancers:
                     type: object
                     required: [present, away]
@@ -363,7 +370,7 @@ components:
         time: {$ref: "#/components/schemas/Time"}
         comment: {type: string}
         deleted: {type: boolean, description: Whether this change deleted the document}
-        state: {enum: [current, conflict, replaced]}
+        state: {enum: [current, conflict, replaced, refused]}
         content: {type: object}
         compared-with: {$ref: "#/components/schemas/RevisionId"}
         changes: {$ref: "#/components/schemas/Changes"}

@@ -124,7 +124,8 @@ class PeerExchangeTest {
 
     @Test
     void damagedNotesChangeNothing() {
-        for (String note : List.of("", "[", "7", "{}", "{\"type\":\"page\",\"serial\":9}", "{\"type\":\"position\",\"serial\":9}")) {
+        for (String note : List.of(
+                "", "[", "7", "{}", "{\"type\":\"page\",\"serial\":9}", "{\"type\":\"position\",\"serial\":9}")) {
             behind.exchange.received("ahead", note, now);
         }
         runUntil(10_000);
@@ -137,11 +138,15 @@ class PeerExchangeTest {
         for (int i = 1; i <= Mirror.MAX_DELETED + 1; i++) {
             deleted.put(entry(i, "app" + i, Optional.empty()));
         }
-        assertThat(deleted.build(Mirror.Position.START).entries()).hasSize(Mirror.MAX_DELETED).noneMatch(entry -> entry.serial() == 1);
+        assertThat(deleted.build(Mirror.Position.START).entries())
+                .hasSize(Mirror.MAX_DELETED)
+                .noneMatch(entry -> entry.serial() == 1);
 
-        Optional<Revision> large = entry(0, "large", Optional.of("x".repeat(20_000))).inForce();
+        Optional<Revision> large =
+                entry(0, "large", Optional.of("x".repeat(20_000))).inForce();
         assertThatThrownBy(() -> fill(Mirror.MAX_CHARS / 20_000 + 1, large)).hasMessageContaining("more documents");
-        assertThatThrownBy(() -> fill(Mirror.MAX_ENTRIES + Mirror.MAX_DELETED + 1, Optional.empty())).hasMessageContaining("more documents");
+        assertThatThrownBy(() -> fill(Mirror.MAX_ENTRIES + Mirror.MAX_DELETED + 1, Optional.empty()))
+                .hasMessageContaining("more documents");
     }
 
     private static void fill(long count, Optional<Revision> revision) {
