@@ -90,11 +90,15 @@ final class DatabaseBalancer {
         return Objects.requireNonNull(process);
     }
 
-    /** Runs {@code scrimp store} on its machine. */
+    /** Runs {@code scrimp store} on its machine, with only those parts of Java that the container image has. */
     Scrimp storeCommand(String arguments) throws IOException, InterruptedException {
         List<String> words = new ArrayList<>(List.of(("store " + arguments).split(" ", -1)));
+        List<String> modules = Files.readAllLines(Path.of("docker", "java-modules")).stream()
+                .filter(line -> !line.startsWith("#"))
+                .toList();
         words.addAll(List.of("-c", file()));
         return rig.scrimp(words.toArray(String[]::new))
+                .jvm("-XX:TieredStopAtLevel=1", "--limit-modules", String.join(",", modules))
                 .environment("PGPASSWORD", PostgresServer.PASSWORD)
                 .run();
     }

@@ -80,7 +80,8 @@ class PostgresFleetIT {
         int endpoint = rig.closing(TestEndpoint.named("hello")).port();
         int disabled = rig.closing(TestEndpoint.named("disabled")).port();
         all.forEach(balancer -> balancer.ownApplication(endpoint, disabled));
-        first.start().awaitLog("load balancer ready");
+        Path classes = directory.resolve("classes");
+        first.start("-Xlog:class+load:file=" + classes).awaitLog("load balancer ready");
         String decision = "{\"endpoints\":{\"127.0.0.1:" + disabled + "\":{\"state\":\"disabled\"}}}";
         assertThat(first.send("PUT", "applications/own", decision).statusCode()).isEqualTo(200);
         String backend = "{\"listen-port\":%d,\"domains\":[\"blog.test\"],\"addresses\":[\"127.0.0.1:%d\"]}";
@@ -98,6 +99,10 @@ class PostgresFleetIT {
         database.allowAlice();
         first.process().term();
         first.process().awaitExit();
+        assertThat(Files.readAllLines(classes))
+                .as("classes of a load balancer with the embedded store")
+                .anyMatch(line -> line.contains("EmbeddedStore"))
+                .noneMatch(line -> line.contains("postgresql.") || line.contains("app.database."));
         startAll();
         ways("push", "push", "push");
         for (DatabaseBalancer balancer : all) {

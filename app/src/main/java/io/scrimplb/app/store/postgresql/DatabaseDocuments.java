@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
@@ -69,7 +70,7 @@ final class DatabaseDocuments {
     }
 
     Mirror mirror() {
-        return mirror.get();
+        return Objects.requireNonNull(mirror.get());
     }
 
     /** Why the last read has failed; empty if it has not. */
