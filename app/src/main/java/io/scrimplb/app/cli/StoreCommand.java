@@ -67,7 +67,7 @@ final class StoreCommand implements Callable<Integer> {
         move.spec.addOption(move.target);
         return new CommandGroup(
                         "store",
-                        "Prepares PostgreSQL for the shared configuration, and moves it there or back.",
+                        "Moves the shared configuration to PostgreSQL or back.",
                         "a command is missing; use 'scrimp store migrate' or 'scrimp store move'",
                         "",
                         "Example:  scrimp store move --to postgresql --owner scrimp_owner")
