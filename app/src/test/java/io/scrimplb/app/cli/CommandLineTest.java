@@ -147,7 +147,7 @@ class CommandLineTest {
         assertThat(err.toString().lines())
                 .containsExactly(
                         "scrimp: a command is missing; use lb, backend, demo, validate, config show, secret, token"
-                                + " create, status, top, explain, drain, doctor, healthcheck or jvm-options",
+                                + " create, status, top, explain, drain, doctor, store, healthcheck or jvm-options",
                         "try 'scrimp --help'");
     }
 
@@ -169,6 +169,9 @@ class CommandLineTest {
                 "explain --help",
                 "drain --help",
                 "healthcheck --help",
+                "store --help",
+                "store migrate --help",
+                "store move --help",
                 "jvm-options --help"
             })
     void helpIsOneScreenWithAnExample(String line) {
@@ -177,7 +180,7 @@ class CommandLineTest {
         assertThat(out.toString())
                 .contains("Usage:")
                 .containsPattern(
-                        "scrimp (demo|lb|backend|validate|config|secret|token|health|explain)|drain|healthcheck|jvm-options");
+                        "scrimp (demo|lb|backend|validate|config|secret|token|health|explain|store)|drain|healthcheck|jvm-options");
         assertThat(err.toString()).isEmpty();
     }
 
