@@ -33,7 +33,11 @@ final class PostgresServer implements AutoCloseable {
     private @Nullable Process server;
     private List<Long> frozen = List.of();
 
-    private PostgresServer() throws IOException {
+    /** What runs its programs on a host; empty for this one. */
+    private final List<String> host;
+
+    private PostgresServer(List<String> host) throws IOException {
+        this.host = host;
         if (ROOT) {
             Files.setOwner(
                     directory,
@@ -43,7 +47,12 @@ final class PostgresServer implements AutoCloseable {
 
     /** A new server, which the rig ends. */
     static PostgresServer create(Rig rig) throws Exception {
-        PostgresServer made = rig.closing(new PostgresServer());
+        return create(rig, List.of());
+    }
+
+    /** @param host see {@link Fabric#on} */
+    static PostgresServer create(Rig rig, List<String> host) throws Exception {
+        PostgresServer made = rig.closing(new PostgresServer(host));
         made.run("initdb", "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync");
         Files.writeString(
                 made.directory.resolve("data/pg_hba.conf"),
@@ -65,7 +74,7 @@ final class PostgresServer implements AutoCloseable {
 
     /** Makes this server's standby, which follows it until it is promoted. Not started yet. */
     PostgresServer standby(Rig rig) throws Exception {
-        PostgresServer made = rig.closing(new PostgresServer());
+        PostgresServer made = rig.closing(new PostgresServer(host));
         made.run(
                 "pg_basebackup",
                 "-D",
@@ -196,6 +205,7 @@ final class PostgresServer implements AutoCloseable {
         // PostgreSQL refuses to run as root.
         List<String> command = new ArrayList<>(
                 ROOT ? List.of("setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups") : List.of());
+        command.addAll(0, host);
         command.add(programs.resolve(arguments[0]).toString());
         command.addAll(List.of(arguments).subList(1, arguments.length));
         ProcessBuilder builder =

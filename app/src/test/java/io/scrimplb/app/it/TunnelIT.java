@@ -68,10 +68,12 @@ class TunnelIT {
         return started;
     }
 
-    private Scrimp backend(String host, String mode) throws IOException {
+    private Scrimp backend(String host, String... flags) throws IOException {
         JoinToken token = JoinToken.create(
                 secret, Role.BACKEND, new Claims(List.of(), List.of(new PortRange(8080, 8500))), Instant.now().plusSeconds(3_600));
-        return rig.scrimp("backend", "--join", fabric.address(1), mode, "--app", SHOP, "--app", "db=5432/tcp@8500")
+        List<String> arguments = new ArrayList<>(List.of("backend", "--join", fabric.address(1), "--app", SHOP));
+        arguments.addAll(List.of(flags));
+        return rig.scrimp(arguments.toArray(String[]::new))
                 .environment("SCRIMP_JOIN_TOKEN", token.reveal())
                 .under(fabric.on(host))
                 .start();
@@ -108,8 +110,9 @@ class TunnelIT {
         fabric.host("router", ROUTER);
         fabric.behindNat("home", "router");
         rig.applications(HomeServer.class, fabric, "home", "127.0.0.1", "8081");
+        String[] database = {"--tunnel", "--app", "db=" + PostgresServer.create(rig, fabric.on("home")).port() + "/tcp@8500"};
         Scrimp first = loadBalancer("lb1");
-        Scrimp backend = backend("home", "--tunnel");
+        Scrimp backend = backend("home", database);
         served(1);
 
         Scrimp second = loadBalancer("lb2", "--join", fabric.address(1));
@@ -119,7 +122,9 @@ class TunnelIT {
         assertThat(visitor.awaitExit(Duration.ofMinutes(5))).isZero();
         assertThat(visitor.stdout()).hasSize(3).allMatch(line -> line.contains(" whole"));
         Figures.tell("through a tunnel", String.join("; ", visitor.stdout()));
-        //PG
+        String overTcp = "postgresql://alice:" + PostgresServer.PASSWORD + "@" + fabric.address(2) + ":8500/scrimp";
+        assertThat(fabric.output("client", "psql", "-XAt", "-c", "SELECT repeat('x', 1000000)", overTcp).strip())
+                .hasSize(1_000_000);
 
         fabric.flushNat("router", ROUTER);
         Figures.tell("served again after the NAT forgot its table", served(1, 2));
@@ -144,7 +149,7 @@ class TunnelIT {
         assertThat(first.awaitExit()).isZero();
         backend.term();
         assertThat(backend.awaitExit()).isZero();
-        backend("home", "--tunnel");
+        backend("home", database);
         served(1, 2);
         visitors.say("stop");
         assertThat(visitors.awaitExit()).isZero();

@@ -221,6 +221,31 @@ class RegistryOwnershipTest {
     }
 
     @Test
+    void aMemberWithATokenThatWasServedBeforeARestartIsServedWithoutAGap() {
+        TestCluster running = new TestCluster();
+        running.joinBackends("guest");
+        running.limited("guest", EXAMPLE_COM, http("shop", "shop.example.com"));
+        Registry restarted = running.restarted();
+        restarted.restore(running.registry.backendsToSave());
+
+        restarted.view(new TestCluster().currentView());
+
+        assertThat(restarted.spec().routes()).hasSize(1);
+    }
+
+    @Test
+    void aMemberWithATokenIsNotSavedWhileItWaits() {
+        TestCluster running = new TestCluster();
+        running.joinBackends("web", "guest");
+        Registry restarted = running.restarted();
+        restarted.view(running.currentView());
+
+        running.announceTo(restarted, "guest", EXAMPLE_COM, http("evil", "shop.example.com"));
+
+        assertThat(restarted.backendsToSave()).isEmpty();
+    }
+
+    @Test
     void aMemberWithATokenWaitsEvenIfItIsTheFirst() {
         TestCluster later = new TestCluster();
         Registry restarted = later.restarted();

@@ -24,7 +24,7 @@ final class MetricsPage {
 
         `/metrics` of the [admin address](operations.md#the-admin-address) shows them in the text format of Prometheus. \
         Both roles also show metrics of the process (`process_*`) and of the JVM (`jvm_*`). A backend shows only those \
-        that begin with `scrimp_member`.
+        that begin with `scrimp_member`, and `scrimp_tunnels`.
 
         | Label | Means |
         |---|---|

@@ -92,6 +92,7 @@ class MetricsPageTest {
         metrics.certificates(() -> List.of(certificate));
         metrics.maintenance(() -> List.of("blog"));
         metrics.members(role -> 1);
+        metrics.tunnels(() -> 1);
         metrics.shared(() -> 1, () -> 1);
         metrics.buffers(() -> 1, () -> 1, () -> 1);
         for (Role role : Role.values()) {
