@@ -21,7 +21,7 @@ final class AppArchitectureTest {
             "condition",
             "metrics",
             "acme",
-            "health",
+            "health", "federation",
             "accesslog",
             "doctor",
             "fleet",

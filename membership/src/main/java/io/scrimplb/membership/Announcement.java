@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param revision grows with every change while the backend runs; an older revision never replaces a newer one
  * @param advertiseAddress address of the applications; null for the address of the member
- * @param applications with unique names
+ * @param applications each with another {@link Application#identity}
  * @param leaving whether the backend is about to leave the cluster. Its applications may continue without it. Load
  *     balancers of older versions ignore this
  */

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param weight share of the requests relative to other endpoints, 1 to 1000
  * @param balance name of the balancing policy; null if the load balancer may choose
  * @param options further settings for connections to the application
+ * @param branch what is behind it if a load balancer announces it to its parents; null if a backend does
  */
 public record Application(
         String name,
@@ -27,9 +28,17 @@ public record Application(
         @Nullable String version,
         int weight,
         @Nullable String balance,
-        ApplicationOptions options) {
+        ApplicationOptions options, @Nullable Branch branch) {
     public Application {
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
     }
+
+ /** An application that a backend announces. */
+ public Application(String name, List<String> domains, List<String> paths, @Nullable Integer listenPort, int applicationPort, ApplicationProtocol protocol, @Nullable String version, int weight, @Nullable String balance, ApplicationOptions options) {
+ this(name, domains, paths, listenPort, applicationPort, protocol, version, weight, balance, options, null);
+ }
+
+ /** What is unique in an announcement: the name, with the version if a load balancer announces it. */
+ public String identity() { return branch == null || version == null ? name : name + ' ' + version; }
 }

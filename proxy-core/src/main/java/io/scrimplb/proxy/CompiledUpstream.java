@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -103,7 +104,8 @@ record CompiledUpstream(
         long since = before == null ? now : before.sinceNanos;
         SlowStart slowStart = slowStart(wanted, before, now);
         List<Endpoint> endpoints = new ArrayList<>(specs.size());
-        for (EndpointSpec spec : specs) {
+        int levelsBelow = 0;
+ for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
             EndpointState state = states.get(key);
             if (state == null) {
@@ -117,7 +119,10 @@ record CompiledUpstream(
             state.health().member(spec.suspected(), spec.leaving());
             state.health().administered(spec.state());
             state.health().waiting(wanted.split().waits(spec.version()));
-            endpoints.add(new Endpoint(key, spec.weight(), state, spec.version()));
+            ChildSpec child = spec.child().orElse(null);
+ state.health().childReady(child == null || child.ready());
+ levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
+ endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child));
         }
         Optional<HealthCheckSpec> check = SpecValidator.healthCheck(wanted, problems);
         AtomicInteger cursor = before == null ? new AtomicInteger() : before.cursor;
@@ -125,7 +130,7 @@ record CompiledUpstream(
                 name,
                 List.copyOf(endpoints),
                 wanted.policy(),
-                Balancer.compile(wanted.policy(), wanted.split(), endpoints, cursor, shared.tokens()),
+                Balancer.compile(wanted.policy(), wanted.split(), endpoints, cursor, shared.tokens().above(levelsBelow)),
                 wanted.connection(),
                 tls(wanted, before, shared.tlsContexts(), contexts, problems),
                 before == null ? new ApplicationCounters(name, loops) : before.upstream.counters(),
@@ -135,7 +140,7 @@ record CompiledUpstream(
                         wanted.health().slowStart()),
                 wanted.queue(),
                 before == null ? new RequestQueue() : before.upstream.queue(),
-                before == null ? new RetryBudget() : before.upstream.retries());
+                before == null ? new RetryBudget() : before.upstream.retries(), levelsBelow);
         return new CompiledUpstream(
                 wanted,
                 upstream,

@@ -147,7 +147,7 @@ public final class ProxyServer implements AutoCloseable {
                     staying.add(listener.name());
                 }
             }
-            ListenerHandle fresh = newHandle(listener.name());
+            ListenerHandle fresh = newHandle(listener);
             handles.put(fresh, listener);
             opening.put(listener, fresh);
         }
@@ -198,15 +198,13 @@ public final class ProxyServer implements AutoCloseable {
         return wanted.getClass() == open.getClass() ? wanted : open;
     }
 
-    private ListenerHandle newHandle(String name) {
+    private ListenerHandle newHandle(ListenerSpec spec) {
         return new ListenerHandle(
-                name,
-                listenerCounters.computeIfAbsent(
-                        name, n -> new ListenerCounters(n, loops.loops().size())));
+                spec.name(), listenerCounters.computeIfAbsent(spec.name(), n -> new ListenerCounters(n, loops.loops().size())), spec.forParents().orElse(null));
     }
 
     private static boolean sameSocket(ListenerSpec wanted, ListenerSpec open) {
-        return open.getClass() == wanted.getClass() && open.address().equals(wanted.address());
+        return open.getClass() == wanted.getClass() && open.address().equals(wanted.address()) && open.forParents().equals(wanted.forParents());
     }
 
     /** Endpoints that are put aside after failures. */
@@ -234,7 +232,10 @@ public final class ProxyServer implements AutoCloseable {
         return members;
     }
 
-    /** The counters, for example for metrics. */
+    /** Sets who may connect to the {@linkplain ListenerSpec#forParents listeners for parents}. At first nobody may. */
+ public void admitParents(TrustedNetworks parents) { context.parents(parents); }
+
+ /** The counters, for example for metrics. */
     public TrafficCounters traffic() {
         return new Traffic();
     }

@@ -60,7 +60,10 @@ public record ApplicationSettings(
         return new ApplicationSettings(policy, health, queue, filters, rollout);
     }
 
-    private List<FilterSpec> filters(Predicate<FilterSpec> wanted) {
+    /** Whether a load balancer announces this key to its parents. */
+ public static boolean isForParents(String key) { return !SettingsSchema.NOT_FOR_PARENTS.contains(key); }
+
+ private List<FilterSpec> filters(Predicate<FilterSpec> wanted) {
         return filters.stream().filter(wanted).toList();
     }
 

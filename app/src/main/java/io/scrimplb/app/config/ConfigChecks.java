@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import java.net.InetAddress;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.config.schema.JsonText;
 import io.scrimplb.app.config.schema.Key;
@@ -32,10 +33,11 @@ final class ConfigChecks {
     /** @param role the role in which the process starts; empty if it starts none */
     void check(Values root, Optional<Role> role) {
         role.ifPresent(wanted -> checkRole(root, wanted));
-        checkProvider(root);
+        checkProvider(root, ScrimpSchema.PROVIDER, ScrimpSchema.PROVIDER_CONFIG);
         checkAdmin(root, role);
         new SecretChecks(problems).check(root, role);
-        checkBindAddress(root);
+        checkBindAddress(root, ScrimpSchema.BIND_ADDRESS, root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN));
+ root.find(ScrimpSchema.LOAD_BALANCER_CONFIG).flatMap(values -> values.find(LoadBalancerSchema.PARENTS)).ifPresent(parents -> checkParents(root, parents));
         root.find(ScrimpSchema.ADVERTISE_ADDRESS)
                 .filter(address -> address.isAnyLocalAddress() || address.isMulticastAddress())
                 .ifPresent(address -> problems.add(
@@ -178,26 +180,35 @@ final class ConfigChecks {
         }
     }
 
-    private void checkProvider(Values root) {
-        boolean configured = root.has(ScrimpSchema.PROVIDER_CONFIG);
-        if (!root.has(ScrimpSchema.PROVIDER)) {
+    private void checkProvider(Values values, Key<String> type, Key<Values> settings) {
+        boolean configured = values.has(settings);
+        if (!values.has(type)) {
             if (configured) {
-                problems.add(root, ScrimpSchema.PROVIDER_CONFIG, "is set, but provider is not; set provider too");
+                problems.add(values, settings, "is set, but provider is not; set provider too");
             }
             return;
         }
-        if (!configured && root.is(ScrimpSchema.PROVIDER, provider -> !provider.equals("dummy"))) {
+        if (!configured && values.is(type, provider -> !provider.equals("dummy"))) {
             problems.add(
-                    root.origin(ScrimpSchema.PROVIDER),
-                    root.path(ScrimpSchema.PROVIDER_CONFIG),
-                    "is required by the provider " + root.need(ScrimpSchema.PROVIDER));
+                    values.origin(type),
+                    values.path(settings),
+                    "is required by the provider " + values.need(type));
         }
-        if (root.is(ScrimpSchema.PROVIDER, "manual"::equals)) {
-            root.find(ScrimpSchema.PROVIDER_CONFIG).ifPresent(this::checkManual);
+        if (values.is(type, "manual"::equals)) {
+            values.find(settings).ifPresent(this::checkManual);
         }
     }
 
-    private void checkManual(Values config) {
+    private void checkParents(Values root, Values parents) {
+ checkProvider(parents, ParentsSchema.PROVIDER, ParentsSchema.PROVIDER_CONFIG);
+ if (parents.is(ParentsSchema.PROVIDER, "dummy"::equals)) {
+ problems.add(parents, ParentsSchema.PROVIDER, "dummy finds no parents; use one of manual, file, s3, http, dns");
+ }
+ new SecretChecks(problems).checkParents(root, parents);
+ checkBindAddress(parents, ParentsSchema.BIND_ADDRESS, parents.has(ParentsSchema.CLUSTER_SECRET) || parents.has(ParentsSchema.JOIN_TOKEN));
+ }
+
+ private void checkManual(Values config) {
         boolean ip = config.has(ProviderSchema.IP);
         boolean addresses = config.has(ProviderSchema.ADDRESSES);
         if (ip && addresses) {
@@ -230,15 +241,9 @@ final class ConfigChecks {
     }
 
     /** Without a secret, everybody who can reach the cluster port can join. */
-    private void checkBindAddress(Values root) {
-        if (root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN)) {
-            return;
-        }
-        root.find(ScrimpSchema.BIND_ADDRESS)
+    private void checkBindAddress(Values values, Key<InetAddress> key, boolean secured) { if (secured) { return; } values.find(key)
                 .filter(address -> !address.isAnyLocalAddress() && !PrivateAddresses.isPrivate(address))
-                .ifPresent(address -> problems.add(
-                        root,
-                        ScrimpSchema.BIND_ADDRESS,
+                .ifPresent(address -> problems.add(values, key,
                         address.getHostAddress()
                                 + " is a public address, and without a cluster secret anybody could join: set"
                                 + " cluster-secret ('scrimp secret' prints one), or use a private address, such as"

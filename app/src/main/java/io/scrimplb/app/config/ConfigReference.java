@@ -43,7 +43,7 @@ public final class ConfigReference {
         }
         for (Key<?> key : type.keys()) {
             List<String> inner = append(path, key);
-            if (key.equals(ScrimpSchema.PROVIDER_CONFIG) || key.equals(ScrimpSchema.APPLICATIONS)) {
+            if (key.name().equals(ScrimpSchema.PROVIDER_CONFIG.name()) || key.equals(ScrimpSchema.APPLICATIONS)) {
                 continue;
             }
             if (key.type() instanceof ObjectType object) {

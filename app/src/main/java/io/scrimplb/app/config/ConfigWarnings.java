@@ -25,10 +25,14 @@ final class ConfigWarnings {
     /** One line for each warning about a configuration without problems. */
     static List<String> of(Values root, Instant now) {
         ConfigWarnings found = new ConfigWarnings();
-        root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, now));
+        root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token", now));
+ root.need(ScrimpSchema.LOAD_BALANCER_CONFIG).find(LoadBalancerSchema.PARENTS).ifPresent(parents -> {
+ parents.find(ParentsSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, parents.path(ParentsSchema.JOIN_TOKEN), now));
+ found.checkProxies(parents, ParentsSchema.SOURCE_ADDRESSES);
+ });
         found.checkUnused(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG));
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
-        found.checkProxies(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG));
+        found.checkProxies(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG), LoadBalancerSchema.TRUSTED_PROXIES);
         if (root.is(ScrimpSchema.ADMIN_TOKEN, AdminConfig::isWeak)) {
             found.warnings.add(
                     root.path(ScrimpSchema.ADMIN_TOKEN) + " has fewer than " + AdminConfig.MIN_TOKEN_CHARACTERS
@@ -44,11 +48,11 @@ final class ConfigWarnings {
         return found.warnings;
     }
 
-    private void checkToken(JoinToken token, Instant now) {
+    private void checkToken(JoinToken token, String key, Instant now) {
         Optional<Instant> end = token.grant().joinsUntil();
         if (end.isPresent() && !token.grant().mayJoin(now)) {
             warnings.add(
-                    "join-token expired at " + end.get() + " by the clock of this machine; if the clock of the load"
+                    key + " expired at " + end.get() + " by the clock of this machine; if the clock of the load"
                             + " balancer agrees, create a new token there with 'scrimp token create'");
         }
     }
@@ -87,11 +91,11 @@ final class ConfigWarnings {
         }
     }
 
-    private void checkProxies(Values loadBalancer) {
-        for (AddressRange network : loadBalancer.need(LoadBalancerSchema.TRUSTED_PROXIES)) {
+    private void checkProxies(Values values, Key<List<AddressRange>> key) {
+        for (AddressRange network : values.need(key)) {
             int shortest = network.network() instanceof Inet4Address ? SHORTEST_IPV4_PREFIX : SHORTEST_IPV6_PREFIX;
             if (network.prefixLength() < shortest) {
-                warnings.add(loadBalancer.path(LoadBalancerSchema.TRUSTED_PROXIES) + ": " + network
+                warnings.add(values.path(key) + ": " + network
                         + " includes public addresses, whose clients can then pretend to have any address; list only"
                         + " the networks of your own proxies");
             }

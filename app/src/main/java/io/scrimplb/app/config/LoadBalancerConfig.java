@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import java.util.Optional;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
@@ -22,6 +23,7 @@ import java.util.OptionalLong;
  * @param tlsEngine TLS implementation
  * @param trustedProxies proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
  * @param staticBackends applications on machines without a backend process; their names are unique
+ * @param parents load balancers one level up in a tree; empty for none
  */
 public record LoadBalancerConfig(
         Duration pushPeriod,
@@ -37,7 +39,7 @@ public record LoadBalancerConfig(
         Limits limits,
         Timeouts timeouts,
         AccessLogConfig accessLog,
-        AlertConfig alerts) {
+        AlertConfig alerts, Optional<ParentsConfig> parents) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);

@@ -151,18 +151,18 @@ final class ScrimpSchema {
 
     /** Whether the key with this full name is a secret, so that no message may show its value. */
     static boolean isSecret(String path) {
-        return isSecret(ROOT, "", path) || isSecret(ProviderSchema.ANY, PROVIDER_CONFIG.name(), path);
+        return isSecret(ROOT, "", path);
     }
 
     private static boolean isSecret(ObjectType type, String above, String path) {
         return type.keys().stream()
-                .anyMatch(key -> key.secret() && Values.join(above, key.name()).equals(path));
+                .anyMatch(key -> key.type() instanceof ObjectType inner ? isSecret(inner, Values.join(above, key.name()), path) : key.secret() && Values.join(above, key.name()).equals(path));
     }
 
     /** The type of a key. That of {@code provider-config} depends on the provider. */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
-        return key.name().equals(PROVIDER_CONFIG.name()) && siblings.has(PROVIDER)
-                ? siblings.find(PROVIDER).flatMap(ProviderSchema::of).orElse(ProviderSchema.ANY)
+        Key<String> provider = key.equals(ParentsSchema.PROVIDER_CONFIG) && !siblings.path().isEmpty() ? ParentsSchema.PROVIDER : PROVIDER;
+ return key.name().equals(PROVIDER_CONFIG.name()) && siblings.has(provider) ? siblings.find(provider).flatMap(ProviderSchema::of).orElse(ProviderSchema.ANY)
                 : key.type();
     }
 
@@ -210,7 +210,7 @@ final class ScrimpSchema {
                         admin.flatMap(address -> address),
                         admin.isPresent() && admin.get().isEmpty(),
                         root.find(ADMIN_TOKEN)),
-                LoadBalancerSchema.toConfig(root.need(LOAD_BALANCER_CONFIG)),
+                LoadBalancerSchema.toConfig(root),
                 new BackendConfig(
                         backend.find(APPLICATION_CONFIG_DIR),
                         backend.need(BACKEND_TIMEOUTS).need(BACKEND_DRAIN),

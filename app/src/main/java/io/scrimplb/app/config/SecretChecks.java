@@ -37,8 +37,8 @@ final class SecretChecks {
 
     /** @param role the role in which the process starts; empty if it starts none */
     void check(Values root, Optional<Role> role) {
-        checkStrength(root, ScrimpSchema.CLUSTER_SECRET);
-        checkStrength(root, ScrimpSchema.PREVIOUS_CLUSTER_SECRET);
+        checkStrength(root, root, ScrimpSchema.CLUSTER_SECRET);
+        checkStrength(root, root, ScrimpSchema.PREVIOUS_CLUSTER_SECRET);
         boolean secret = root.has(ScrimpSchema.CLUSTER_SECRET);
         if (root.has(ScrimpSchema.PREVIOUS_CLUSTER_SECRET) && !secret) {
             problems.add(
@@ -65,9 +65,19 @@ final class SecretChecks {
         }
     }
 
-    /** The secret, after {@link #check} has found no problem. */
-    static Optional<ClusterSecret> secret(Values root, Key<String> key) {
-        return root.find(key).map(text -> {
+    /** Checks how a load balancer proves itself to its parents. */
+ void checkParents(Values root, Values parents) {
+ checkStrength(root, parents, ParentsSchema.CLUSTER_SECRET);
+ if (parents.has(ParentsSchema.CLUSTER_SECRET) && parents.has(ParentsSchema.JOIN_TOKEN)) {
+ problems.add(parents, ParentsSchema.CLUSTER_SECRET, "is set together with join-token; remove one of the two");
+ }
+ }
+
+ /** The secret, after {@link #check} has found no problem. */
+    static Optional<ClusterSecret> secret(Values root, Key<String> key) { return secret(root, root, key); }
+
+ /** The same for a key of an object below the root. */
+ static Optional<ClusterSecret> secret(Values root, Values object, Key<String> key) { return object.find(key).map(text -> {
             try {
                 return ClusterSecret.parse(text, root.need(ScrimpSchema.ALLOW_WEAK_SECRET));
             } catch (SecretException checkedBefore) {
@@ -76,13 +86,12 @@ final class SecretChecks {
         });
     }
 
-    private void checkStrength(Values root, Key<String> key) {
-        root.find(key).ifPresent(text -> {
+    private void checkStrength(Values root, Values object, Key<String> key) { object.find(key).ifPresent(text -> {
             try {
                 ClusterSecret.parse(
                         text, root.find(ScrimpSchema.ALLOW_WEAK_SECRET).orElse(false));
             } catch (SecretException bad) {
-                problems.add(root, key, reason(bad));
+                problems.add(object, key, reason(bad));
             }
         });
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.registry;
 
+import io.scrimplb.membership.Branch;
 import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.rollout.ApplicationVersion;
 import io.scrimplb.app.rollout.OfferedVersion;
@@ -25,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param rights what the member's join token allows; unlimited without a token
  * @param terms weight and other settings
  * @param refusals what it may not have, one line each
+ * @param versions each endpoint with its own terms if the source is a child in a tree; else empty
  */
 record Offer(
         String source,
@@ -34,17 +36,29 @@ record Offer(
         RouteSet routes,
         Claims rights,
         Terms terms,
-        List<String> refusals) {
+        List<String> refusals, List<Version> versions) {
     /** Source of the applications in the load balancer's own configuration file. Handles of members differ from it. */
     static final String STATIC = EndpointSpec.STATIC_MEMBER;
 
-    boolean isStatic() {
+    /** One version of the application at a child. */
+ record Version(InetSocketAddress endpoint, Terms terms) {}
+
+ /** The offer itself, or one offer for each version of a child. */
+ List<Offer> byVersion() {
+ return versions.isEmpty() ? List.of(this) : versions.stream().map(one -> new Offer(source, protocol, usable, List.of(one.endpoint()), routes, rights, one.terms(), refusals, List.of())).toList();
+ }
+
+ /** Whether the source is a load balancer, one level down in a tree. */
+ boolean isChild() { return terms.branch() != null; }
+
+ boolean isStatic() {
         return source.equals(STATIC);
     }
 
     /** Its version. Only for an offer with endpoints. */
     OfferedVersion offeredVersion(RolloutSettings settings) {
-        return new OfferedVersion(terms.version(), endpoints.size(), terms.compatibleWith(), settings);
+        Branch branch = terms.branch();
+ return new OfferedVersion(terms.version(), branch == null ? endpoints.size() : branch.endpoints(), terms.compatibleWith(), settings);
     }
 
     /** The routes that the offer asks for, with its rank. */
@@ -74,21 +88,23 @@ record Offer(
     Offer withHosts(Set<String> hosts, String refusal) {
         List<String> all = new ArrayList<>(refusals);
         all.add(refusal);
-        return new Offer(source, protocol, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all));
+        return new Offer(source, protocol, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all), versions);
     }
 
     Offer withRoutes(RouteSet equal) {
-        return new Offer(source, protocol, usable, endpoints, equal, rights, terms, refusals);
+        return new Offer(source, protocol, usable, endpoints, equal, rights, terms, refusals, versions);
     }
 
     /**
      * How requests are distributed and forwarded.
      *
-     * @param weight share of requests, 1 to 1000
+     * @param weight share of requests, 1 to 1000; of a child, the sum of those behind it
      * @param compatibleWith further versions beside which its version may serve
      * @param connection how to connect to its endpoints
      * @param settings how to treat its requests; empty if its endpoints are left out because that is not known
      * @param written the settings that it sets itself, a JSON object; null if there are none
+ * @param listenPort the port that it asks for; null for the default
+ * @param branch what is behind it if the source is a child in a tree; else null
      */
     record Terms(
             int weight,
@@ -96,19 +112,25 @@ record Offer(
             List<VersionRange> compatibleWith,
             ConnectionTerms connection,
             Optional<ApplicationSettings> settings,
-            @Nullable String written) {
-        /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */
+            @Nullable String written, @Nullable Integer listenPort, @Nullable Branch branch) {
+        private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
+
+ /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */
         List<String> differences(Terms other) {
             List<String> different = new ArrayList<>();
             if (!connection.equals(other.connection)) {
-                different.add("backend-tls, proxy-protocol or hsts");
+                different.add(CONNECTION);
             }
             settings.ifPresent(own -> other.settings.ifPresent(others -> different.addAll(own.differences(others))));
             if (!version.equals(other.version)) {
                 // Each version may bring its own.
                 different.remove("rollout");
             }
-            return different;
+            if (branch != null) {
+ // A child applies these itself, and has its own way to the application.
+ different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
+ }
+ return different;
         }
     }
 }

@@ -1,5 +1,9 @@
 package io.scrimplb.app.registry;
 
+import io.scrimplb.membership.ClusterView;
+import java.util.stream.Collectors;
+import java.util.List;
+import java.util.function.Function;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -18,7 +22,8 @@ final class OfferIntake {
     private final EndpointAddressRules addresses;
     private final ApplicationQuota quota;
     private final ApplicationTable applications;
-    private OfferValidator validator;
+    private final ChildOffers children = new ChildOffers();
+ private OfferValidator validator;
 
     OfferIntake(
             ClaimPolicy policy, EndpointAddressRules addresses, ApplicationQuota quota, ApplicationTable applications) {
@@ -33,7 +38,10 @@ final class OfferIntake {
         validator = new OfferValidator(next);
     }
 
-    /** Checks an application from the load balancer's own file. */
+    /** Takes a view, for the announcements that follow. */
+ void view(ClusterView view) { children.view(view); }
+
+ /** Checks an application from the load balancer's own file. */
     Offer fromFile(StaticApplication application) {
         return validator.fromFile(application);
     }
@@ -48,11 +56,9 @@ final class OfferIntake {
     void replace(String source, @Nullable InetAddress own, Announcement announcement, MemberFacts facts, Instant now) {
         Claims rights = comparable(facts.claims());
         Map<String, Offer> offers = new LinkedHashMap<>();
-        for (Application application : announcement.applications()) {
-            EndpointAddressRules.Verdict endpoint =
-                    addresses.check(own, announcement.advertiseAddress(), application.applicationPort(), facts);
-            offers.putIfAbsent(application.name(), validator.announced(source, application, endpoint, rights));
-        }
+Function<Application, Offer> check = application -> validator.announced(source, application, addresses.check(own, announcement.advertiseAddress(), application.applicationPort(), facts), rights);
+ Map<String, List<Application>> byName = announcement.applications().stream().collect(Collectors.groupingBy(Application::name, LinkedHashMap::new, Collectors.toList()));
+ byName.forEach((name, same) -> offers.put(name, same.get(0).branch() == null ? check.apply(same.get(0)) : children.join(same, check)));
         ApplicationQuota.Fitting fitting = quota.fit(source, rights, offers, name -> applications.offer(source, name));
         applications.replace(source, fitting.offers(), now);
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));

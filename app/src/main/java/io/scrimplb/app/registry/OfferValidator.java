@@ -1,5 +1,6 @@
 package io.scrimplb.app.registry;
 
+import io.scrimplb.membership.Branch;
 import io.scrimplb.app.certificates.PemException;
 import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.rollout.ApplicationVersion;
@@ -37,7 +38,7 @@ final class OfferValidator {
     private static final int MAX_LISTED = 3;
 
     private static final int MIN_WEIGHT = 1;
-    private static final int MAX_WEIGHT = 1_000;
+    static final int MAX_WEIGHT = 1_000;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final Pattern DOMAIN = Pattern.compile(
             "\\*|(?=.{1,253}$)(\\*\\.)?[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*"
@@ -92,19 +93,17 @@ final class OfferValidator {
                     + (LeasedApplication.isId(source) ? "address" : "advertise-address")
                     + " or application-port there");
         }
-        return offer(
+        Branch branch = application.branch();
+ return offer(
                 source,
                 application.protocol(),
                 endpoint == null || connection.isEmpty() || settings.isEmpty() ? List.of() : List.of(endpoint),
                 request,
-                new Offer.Terms(
-                        weight(application.weight()),
+                new Offer.Terms( branch == null ? weight(application.weight()) : branch.weight(),
                         ApplicationVersion.of(application.name(), application.version()),
                         ranges(application.options()),
                         connection.orElse(ConnectionTerms.DEFAULT),
-                        settings,
-                        own),
-                refusals);
+                        settings, own, application.listenPort(), branch), refusals);
     }
 
     /** Checks an application from the load balancer's own file. It needs no permission, but has to be well-formed. */
@@ -133,9 +132,7 @@ final class OfferValidator {
                         ApplicationVersion.of(application.name(), application.version()),
                         ranges(application.options()),
                         connection.orElse(ConnectionTerms.DEFAULT),
-                        settings,
-                        own),
-                refusals);
+                        settings, own, application.listenPort(), null), refusals);
     }
 
     /**
@@ -237,7 +234,7 @@ final class OfferValidator {
                 routes,
                 request.rights(),
                 terms,
-                List.copyOf(refusals));
+                List.copyOf(refusals), List.of());
     }
 
     private static String asks(Request request, int asked, int port) {

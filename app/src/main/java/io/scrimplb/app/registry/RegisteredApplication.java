@@ -220,22 +220,27 @@ final class RegisteredApplication {
         return offers.values().stream().filter(this::isInUse).toList();
     }
 
-    /** Offers whose endpoints get requests: those in use, then retained ones. */
+    /** Offers whose endpoints get requests: those in use, then retained ones. A child has one for each version. */
     List<Offer> servingOffers() {
-        List<Offer> serving = new ArrayList<>(offersInUse());
-        retained.inUse().stream().filter(offer -> offer.protocol() == protocol).forEach(serving::add);
+        List<Offer> serving = new ArrayList<>();
+ offersInUse().forEach(offer -> serving.addAll(offer.byVersion()));
+        retained.inUse().stream().filter(offer -> offer.protocol() == protocol).forEach(offer -> serving.addAll(offer.byVersion()));
         return serving;
     }
 
     /** The offer whose settings hold for all: of the most trusted ones the first with the current version, else the first. */
     Optional<Offer> decisiveOffer() {
         List<Offer> trusted = mostTrusted();
-        return first(trusted, offer -> offer.terms().version().equals(plan.current()))
+ if (!trusted.stream().allMatch(Offer::isChild)) {
+ // Children announce no filters, which may protect the other endpoints.
+ trusted.removeIf(Offer::isChild);
+ }
+ return first(trusted, offer -> offer.terms().version().equals(plan.current()))
                 .or(() -> first(trusted, offer -> true));
     }
 
     /** Of the serving offers with settings: the operator's, else those of members with the cluster secret, else all. */
-    private List<Offer> mostTrusted() {
+    List<Offer> mostTrusted() {
         List<Offer> serving = servingOffers();
         serving.removeIf(offer -> offer.terms().settings().isEmpty());
         if (serving.stream().anyMatch(Offer::isStatic)) {
@@ -303,7 +308,7 @@ final class RegisteredApplication {
                 next.add(offer.request());
             }
         }
-        retained.settle(offersInUse(), offer -> plan.holdsBack(offer.terms().version()), now);
+        retained.settle(offersInUse(), offer -> offer.byVersion().stream().allMatch(one -> plan.holdsBack(one.terms().version())), now);
         for (Offer offer : retained.inUse()) {
             // It still serves, so its routes are not free.
             next.removeIf(request ->

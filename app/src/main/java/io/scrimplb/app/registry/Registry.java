@@ -107,6 +107,7 @@ public final class Registry {
     public ViewOutcome view(ClusterView view) {
         boolean firstView = !viewed;
         viewed = true;
+ intake.view(view);
         // Trusted backends of an earlier run show who owns which names, so nobody has to wait.
         if (firstView && !leasesRestored && members.away().stream().noneMatch(RegisteredMember::isTrusted)) {
             limitedWaitEnd = Optional.of(clock.instant().plus(LIMITED_WAIT));
@@ -340,7 +341,10 @@ public final class Registry {
         return table.certificateHosts();
     }
 
-    /** Problems that a person has to fix. */
+    /** What the spec serves, for the parents in a tree. */
+ public List<ServedApplication> served() { refresh(); return table.served(policy); }
+
+ /** Problems that a person has to fix. */
     public List<Problem> problems() {
         refresh();
         return table.problems();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.registry;
 
+import org.jspecify.annotations.Nullable;
 import io.scrimplb.app.certificates.TlsMaterial;
 import io.scrimplb.app.rollout.Rollouts;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -37,7 +38,10 @@ final class RoutingTable {
     private final ProblemFinder problemFinder = new ProblemFinder();
 
     private OperatorDecisions decisions = OperatorDecisions.NONE;
-    private long revision;
+    /** Null until somebody asks, which only a child in a tree does. */
+ private @Nullable List<ServedApplication> served;
+
+ private long revision;
     private ProxySpec spec = ProxySpec.empty();
     private List<Problem> problems = List.of();
     private Map<String, RouteTexts> routeTexts = Map.of();
@@ -98,7 +102,13 @@ final class RoutingTable {
                 rememberFor);
     }
 
-    SortedSet<String> certificateHosts() {
+    /** As {@link Registry#served}. */
+ List<ServedApplication> served(RegistryPolicy policy) {
+ if (served == null) { served = ServedApplications.of(spec, applications.applications(), policy.claims().defaults(), decisions); }
+ return served;
+ }
+
+ SortedSet<String> certificateHosts() {
         return certificateHosts;
     }
 
@@ -117,7 +127,8 @@ final class RoutingTable {
     /** @param limitedWait whether members with join tokens get nothing yet */
     void update(RegistryPolicy policy, TlsMaterial material, boolean limitedWait, Instant now) {
         List<ProblemFinder.Finding> findings = new ArrayList<>();
-        followAwayBackends(findings, now);
+        served = null;
+ followAwayBackends(findings, now);
         applications
                 .refusals()
                 .forEach((source, message) ->

@@ -1,5 +1,6 @@
 package io.scrimplb.app.registry;
 
+import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.app.certificates.TlsMaterial;
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.app.config.ApplicationSettings;
@@ -210,7 +211,9 @@ final class SpecDerivation {
         boolean http = protocol != ApplicationProtocol.TCP && protocol != ApplicationProtocol.TLS;
         Optional<MaintenanceSpec> maintenance = decisions.maintenance(application.name());
         List<EndpointSpec> endpoints = new ArrayList<>();
-        for (Offer offer : application.servingOffers()) {
+        List<Offer> serving = application.servingOffers();
+ double scale = weightScale(application.name(), serving);
+ for (Offer offer : serving) {
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 ListenerSpec listener = listeners.get(endpoint.getPort());
                 if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
@@ -225,14 +228,14 @@ final class SpecDerivation {
                 endpoints.add(new EndpointSpec(
                         offer.source(),
                         endpoint,
-                        decisions.weight(application.name(), offer, endpoint),
+                        (int) Math.max(1, Math.round(scale * decisions.weight(application.name(), offer, endpoint))),
                         suspected.contains(offer.source()),
                         leaving.contains(offer.source()),
                         // Connections that are not HTTP cannot get a message. They are closed at once.
                         maintenance.isPresent() && !http
                                 ? AdminState.DISABLED
                                 : decisions.state(application.name(), offer, endpoint),
-                        offer.terms().version().text()));
+                        offer.terms().version().text(), Optional.ofNullable(offer.terms().branch()).map(branch -> new ChildSpec(branch.endpoints(), branch.path().size(), branch.ready()))));
             }
         }
         endpoints.sort(ENDPOINT_ORDER);
@@ -272,7 +275,18 @@ final class SpecDerivation {
                 application.plan().split());
     }
 
-    /** Only checks notice that a server without a backend process has stopped. */
+    /** The weights of children are sums. All weights shrink alike until the largest one is in the proxy's range. */
+ private double weightScale(String application, List<Offer> serving) {
+ int largest = OfferValidator.MAX_WEIGHT;
+ for (Offer offer : serving) {
+ if (offer.isChild() && !offer.endpoints().isEmpty()) {
+ largest = Math.max(largest, decisions.weight(application, offer, offer.endpoints().get(0)));
+ }
+ }
+ return (double) OfferValidator.MAX_WEIGHT / largest;
+ }
+
+ /** Only checks notice that a server without a backend process has stopped. */
     private static HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
                 && application.offersInUse().stream().anyMatch(offer -> LeasedApplication.isId(offer.source()));

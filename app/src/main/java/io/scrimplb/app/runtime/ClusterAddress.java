@@ -38,8 +38,11 @@ record ClusterAddress(InetAddress bind, int port, @Nullable InetAddress advertis
      * advertise-address}, or what the resolver finds. May block for some seconds with resolvers like {@code ec2}.
      */
     static ClusterAddress of(LoadedConfig loaded, Role role) throws StartException {
-        ClusterConfig config = loaded.config().cluster();
-        InetAddress configured = config.bindAddress().orElse(null);
+        return of(loaded.config().cluster(), loaded.config().seedSource().resolver(), role); }
+
+ /** The same for any cluster, such as that of the parents. */
+ static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws StartException {
+ InetAddress configured = config.bindAddress().orElse(null);
         InetAddress advertise = config.advertiseAddress().orElse(null);
         InetAddress bind;
         if (!config.secured()) {
@@ -47,7 +50,7 @@ record ClusterAddress(InetAddress bind, int port, @Nullable InetAddress advertis
         } else {
             boolean everywhere = configured == null || configured.isAnyLocalAddress();
             if (everywhere && advertise == null) {
-                advertise = resolve(loaded.config().seedSource().resolver(), role);
+                advertise = resolve(resolver, role);
             }
             bind = configured == null ? everyAddressLike(advertise) : configured;
         }

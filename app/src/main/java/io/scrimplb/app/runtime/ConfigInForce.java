@@ -184,7 +184,7 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
             loaded = fresh;
             staticApplications();
             updatePolicy();
-            log.info("configuration reloaded; changes of the cluster, the provider, the admin address, acme,"
+            log.info("configuration reloaded; changes of the cluster, the provider, parents, the admin address, acme,"
                     + " state-dir, the transport, the tls-engine or the access log's format need a restart");
             return List.of();
         } catch (ConfigException e) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime;
 
+import org.jspecify.annotations.Nullable;
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.condition.MemberConditions;
 import io.scrimplb.app.control.ControlOutput;
@@ -22,6 +23,7 @@ import java.util.function.Supplier;
  * Passes the results of the control loop on to the proxy and to everything else that depends on them.
  *
  * @param acme empty before the start, and without automatic certificates
+ * @param parents null unless this load balancer is a child in a tree
  */
 record ControlResults(
         ProxyServer proxy,
@@ -30,14 +32,14 @@ record ControlResults(
         MemberConditions conditions,
         MissingCertificates missingCertificates,
         SavedBackends savedBackends,
-        ClusterPresence cluster)
+        ClusterPresence cluster, @Nullable Parents parents)
         implements ControlOutput {
     /** Timeout for checking an endpoint of an away backend. Enough for a lost packet, which is sent again after 1 s. */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
 
     @Override
     public List<SpecProblem> apply(ProxySpec spec) {
-        List<SpecProblem> problems = proxy.apply(spec);
+        List<SpecProblem> problems = parents == null ? proxy.apply(spec) : parents.apply(spec);
         acme.get().ifPresent(service -> service.applied(AutomaticCertificates.answered(spec, problems)));
         return problems;
     }
@@ -71,6 +73,7 @@ record ControlResults(
     @Override
     public void backendsKnown(List<SavedBackend> backends, boolean complete) {
         savedBackends.keep(backends);
+ if (parents != null) { parents.follow(); }
         if (complete) {
             proxy.accept();
         }

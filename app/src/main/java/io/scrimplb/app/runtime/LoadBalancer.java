@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.app.config.ParentsConfig;
 import io.scrimplb.app.accesslog.RequestLogs;
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.admin.AdminServer;
@@ -89,7 +90,8 @@ public final class LoadBalancer implements RunningRole {
     private final ClusterPresence cluster = new ClusterPresence();
     private final FleetMonitor fleet;
     private final LoadBalancerDoctor doctor = new LoadBalancerDoctor(cluster);
-    private @Nullable AdminServer admin;
+    private final @Nullable Parents parents;
+ private @Nullable AdminServer admin;
     private volatile Optional<AcmeService> acme = Optional.empty();
     private volatile boolean released;
 
@@ -116,9 +118,11 @@ public final class LoadBalancer implements RunningRole {
                 ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, Set.of(), SharedConfig.EMPTY),
                 Clock.systemUTC(),
                 certificates.material());
-        this.control = new ControlLoop(
+        ParentsConfig above = loaded.config().loadBalancer().parents().orElse(null);
+ this.parents = above == null ? null : new Parents(above, proxy, registry, certificates.material().fallback(), savedBackends.directory());
+ this.control = new ControlLoop(
                 registry,
-                new ControlResults(proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster),
+                new ControlResults(proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents),
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         String mark = ClusterSetup.mark(loaded.config().cluster());
@@ -205,6 +209,7 @@ public final class LoadBalancer implements RunningRole {
         List<SavedBackend> saved = savedBackends.open();
         List<LeasedApplication> leased = leases.open();
         rollouts.open(joined);
+ if (parents != null) { parents.join(joined, listen.address()); }
         if (own.isEmpty() && saved.isEmpty() && leased.isEmpty()) {
             // Clients wait for the first answers of the backends instead of getting 503.
             proxy.letWait();
@@ -251,6 +256,7 @@ public final class LoadBalancer implements RunningRole {
     private AdminStatus adminStatus() {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
         problems.addAll(fleet.problems());
+ problems.addAll(parents == null ? List.of() : parents.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
     }
 
@@ -313,7 +319,8 @@ public final class LoadBalancer implements RunningRole {
     /** Returns whether it was the only load balancer. */
     private boolean leaveCluster() {
         readiness.draining();
-        // Before leaving the cluster, so that other load balancers take over the orders.
+ if (parents != null) { parents.leave(); }
+ // Before leaving the cluster, so that other load balancers take over the orders.
         acme.ifPresent(AcmeService::close);
         // Before leaving the cluster, so that the proxy keeps its routes for requests in flight.
         control.close();
@@ -339,7 +346,8 @@ public final class LoadBalancer implements RunningRole {
         config.close();
         acme.ifPresent(AcmeService::close);
         control.close();
-        cluster.close();
+ if (parents != null) { parents.close(); }
+ cluster.close();
         AdminServer server = admin;
         if (server != null) {
             server.close();

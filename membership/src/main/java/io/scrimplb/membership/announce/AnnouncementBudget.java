@@ -1,5 +1,6 @@
 package io.scrimplb.membership.announce;
 
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -96,6 +97,8 @@ final class AnnouncementBudget {
             ApplicationOptions.BackendTls tls = application.options().backendTls();
             bytes += tls == null ? 0 : weight(tls.ca()) + weight(tls.serverName());
             bytes += weight(application.options().settings());
+ Branch branch = application.branch();
+ for (String loadBalancer : branch == null ? List.<String>of() : branch.path()) { bytes += weight(loadBalancer); }
             for (String range : application.options().compatibleWith()) {
                 bytes += weight(range);
             }

@@ -60,7 +60,7 @@ public final class OwnAnnouncement {
             Optional<String> broken = ApplicationRules.broken(application);
             if (broken.isPresent()) {
                 problems.add("application " + application.name() + " is not announced: " + broken.get());
-            } else if (names.add(application.name())) {
+            } else if (names.add(application.identity())) {
                 good.add(application);
             } else {
                 problems.add(

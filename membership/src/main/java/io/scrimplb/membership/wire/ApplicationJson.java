@@ -1,5 +1,6 @@
 package io.scrimplb.membership.wire;
 
+import io.scrimplb.membership.Branch;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -45,6 +46,12 @@ final class ApplicationJson {
             json.put("balance", application.balance());
         }
         OptionsJson.write(application.options(), json);
+ Branch branch = application.branch();
+ if (branch != null) {
+ ObjectNode behind = json.putObject("branch");
+ branch.path().forEach(behind.putArray("path")::add);
+ behind.put("endpoints", branch.endpoints()).put("weight", branch.weight()).put("ready", branch.ready());
+ }
     }
 
     static Application read(JsonNode json) throws InvalidApplication {
@@ -70,7 +77,7 @@ final class ApplicationJson {
                 string(json, "version"),
                 weight == null ? DEFAULT_WEIGHT : weight,
                 string(json, "balance"),
-                OptionsJson.read(json));
+                OptionsJson.read(json), branch(json.get("branch")));
         Optional<String> broken = ApplicationRules.broken(application);
         if (broken.isPresent()) {
             throw new InvalidApplication(broken.get());
@@ -78,7 +85,15 @@ final class ApplicationJson {
         return application;
     }
 
-    /** Identifies an invalid application in a message. */
+    private static @Nullable Branch branch(@Nullable JsonNode json) throws InvalidApplication {
+ if (json == null || json.isNull()) { return null; }
+ Integer endpoints = integer(json, "endpoints");
+ Integer weight = integer(json, "weight");
+ if (endpoints == null || weight == null) { throw new InvalidApplication("its branch has no endpoints or no weight"); }
+ return new Branch(strings(json, "path", List.of(), Branch.MAX_LEVELS), endpoints, weight, json.path("ready").booleanValue());
+ }
+
+ /** Identifies an invalid application in a message. */
     static String label(JsonNode json, int index) {
         JsonNode name = json.get("name");
         return name != null && name.isTextual() && ApplicationRules.isName(name.textValue())

@@ -284,7 +284,7 @@ public final class WireCodec {
             String problem;
             try {
                 Application application = ApplicationJson.read(json);
-                if (names.add(application.name())) {
+                if (names.add(application.identity())) {
                     good.add(application);
                     continue;
                 }

@@ -20,8 +20,9 @@ final class ExpectedWait {
     private final double meanWeight;
 
     ExpectedWait(List<Endpoint> endpoints) {
-        this.meanWeight =
-                endpoints.stream().mapToInt(Endpoint::weight).average().orElse(1);
+        // A child works at as many requests in the same time as the endpoints behind it.
+ long behind = endpoints.stream().mapToLong(Endpoint::size).sum();
+ this.meanWeight = behind == 0 ? 1 : endpoints.stream().mapToDouble(Endpoint::weight).sum() / behind;
     }
 
     /** Negative if the first one will clearly be quicker, positive if the second one will, 0 if the difference is small. */

@@ -164,7 +164,11 @@ final class SplitBalancer implements Balancer {
 
     @Override
     public @Nullable Endpoint pick(Pick pick) {
-        Balancer asked = pick.version() == null ? null : pinned.get(pick.version());
+        if (pick.isVersionChosen()) {
+ Endpoint chosen = first(serving, pick);
+ return chosen == null ? first(waiting, pick) : chosen;
+ }
+ Balancer asked = pick.version() == null ? null : pinned.get(pick.version());
         if (asked != null) {
             // No other version steps in for one that runs: whoever tests it must see its failures.
             return asked.pick(pick);
@@ -187,7 +191,15 @@ final class SplitBalancer implements Balancer {
         return standIn == null ? best : better(best, standIn.balancer().pick(pick), pick);
     }
 
-    /** Null if all groups wait. */
+    private static @Nullable Endpoint first(Group[] groups, Pick pick) {
+ for (Group group : groups) {
+ Endpoint found = group.balancer().pick(pick);
+ if (found != null) { return found; }
+ }
+ return null;
+ }
+
+ /** Null if all groups wait. */
     private @Nullable Group groupOf(Pick pick) {
         for (Group group : serving) {
             if (group.balancer().hasSession(pick)) {

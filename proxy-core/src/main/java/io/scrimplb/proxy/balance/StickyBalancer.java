@@ -23,7 +23,7 @@ final class StickyBalancer implements Balancer {
         this.tokens = new HashMap<>();
         this.cookie = endpoints.isEmpty()
                 ? ""
-                : EndpointTokens.cookie(endpoints.get(0).key().upstream());
+                : naming.cookieOf(endpoints.get(0).key().upstream());
         for (Endpoint endpoint : endpoints) {
             String token = naming.of(endpoint.key());
             byToken.put(token, endpoint);

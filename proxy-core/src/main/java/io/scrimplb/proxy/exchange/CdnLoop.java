@@ -15,34 +15,41 @@ import io.scrimplb.proxy.http.RequestHead;
  */
 final class CdnLoop {
     /**
-     * How many load balancers a request may have passed: a tree of 5 levels, twice, since an application may call another one through
-     * the same tree and copy the headers of the request that it answers.
+     * How often a request may have entered a load balancer as a client's. An application may call another one through the same load
+     * balancer and copy the headers of the request that it answers.
      */
     static final int MAX_PASSES = 10;
 
-    private static final String NAME = "scrimp";
+    /** How often a parent in a tree may have passed it to a child. Has its own name, so that a tree of any depth is one pass. */
+ static final int MAX_CHILD_PASSES = 64;
+
+ private static final String CHILD_NAME = "scrimp-child";
+ private static final byte[] OWN_AS_CHILD = (CHILD_NAME + "\r\n").getBytes(US_ASCII);
+ private static final String NAME = "scrimp";
     private static final byte[] FIELD = "CDN-Loop: ".getBytes(US_ASCII);
     private static final byte[] SEPARATOR = {',', ' '};
     private static final byte[] OWN = (NAME + "\r\n").getBytes(US_ASCII);
 
     private CdnLoop() {}
 
-    static boolean detected(RequestHead head) {
+    static boolean detected(RequestHead head, boolean fromParent) {
         if (!head.passedOthers) {
             return false;
         }
         HeaderLines lines = head.lines;
         int passes = 0;
+ int childPasses = 0;
         for (int i = 0; i < lines.count; i++) {
             if (lines.kind[i] == HeaderField.CDN_LOOP) {
                 passes += Ascii.countInList(head.bytes, lines.valueStart[i], lines.valueEnd[i], NAME);
+ childPasses += Ascii.countInList(head.bytes, lines.valueStart[i], lines.valueEnd[i], CHILD_NAME);
             }
         }
-        return passes >= MAX_PASSES;
+        return fromParent ? childPasses >= MAX_CHILD_PASSES : passes >= MAX_PASSES;
     }
 
     /** Writes the old names and this one in a single line, since many programs keep only one of several lines. */
-    static void write(RequestHead head, HeadBuffer out) {
+    static void write(RequestHead head, boolean fromParent, HeadBuffer out) {
         out.put(FIELD);
         if (head.passedOthers) {
             HeaderLines lines = head.lines;
@@ -53,6 +60,6 @@ final class CdnLoop {
                 }
             }
         }
-        out.put(OWN);
+        out.put(fromParent ? OWN_AS_CHILD : OWN);
     }
 }

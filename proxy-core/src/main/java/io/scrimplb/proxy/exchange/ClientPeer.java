@@ -54,7 +54,7 @@ public record ClientPeer(
         return known != null ? known : new InetSocketAddress(0);
     }
 
-    private static String literal(InetAddress address) {
+    static String literal(InetAddress address) {
         String text = address.getHostAddress();
         int zone = text.indexOf('%');
         return zone < 0 ? text : text.substring(0, zone);

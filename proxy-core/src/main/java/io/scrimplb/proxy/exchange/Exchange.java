@@ -69,8 +69,8 @@ public final class Exchange {
         answeredEarly = false;
         facts.take(head, resources.requestIds());
         progress.begin(now());
-        trusted = from.peer().trusted(current.trusted());
-        accounting.begin(from, head, facts, startNanos, trusted ? current.trusted() : TrustedNetworks.NONE);
+        trusted = from.peer().trusted(current.trusted(from.listener()));
+        accounting.begin(from, head, facts, startNanos, proxies());
         resources.passage().of(this, from, current, head, facts, trusted).begin(in);
     }
 
@@ -115,8 +115,9 @@ public final class Exchange {
         // The endpoint may turn out to speak either version of HTTP. The body then gets its chunks when it is sent.
         request.begin(head, route.upstream().connection().protocol() == EndpointProtocol.HTTP);
         request.limit(facts.maxBodyBytes);
-        search.begin(route.upstream(), snapshot().connectTimeout(), from.peer());
-        search.describe(head, trusted ? snapshot().trusted() : TrustedNetworks.NONE);
+        search.begin(route.upstream(), snapshot().connectTimeout(), from.peer(), from.listener(), head.hasBody());
+        search.describe(head, proxies());
+ facts.inTree(from, route.upstream(), head, proxies());
         try {
             boolean oneRequest = search.usesConnectionOnce(facts.connectionLogin || from.bound() != null);
             RequestWriter.write(head, from.peer(), trusted, facts, oneRequest, request.headBuffer());
@@ -287,7 +288,13 @@ public final class Exchange {
             fail(LocalReply.BAD_RESPONSE);
             return;
         }
-        search.setCookie(facts.responseEdits);
+        Declined declined = search.declined(head, facts.responseEdits);
+ if (declined != null && !progress.hasInterims()) {
+ dropEndpoint();
+ search.afterDecline(declined, head.status);
+ return;
+ }
+ search.setCookie(facts.responseEdits);
         responded(head.status);
         progress.startResponse();
         facts.connectionLogin |= head.connectionLogin;
@@ -447,7 +454,10 @@ public final class Exchange {
         }
     }
 
-    private long now() {
+    /** The proxies whose forwarding headers count for this request. */
+ private TrustedNetworks proxies() { return trusted ? snapshot().trusted(client().listener()) : TrustedNetworks.NONE; }
+
+ private long now() {
         return resources.loop().now();
     }
 

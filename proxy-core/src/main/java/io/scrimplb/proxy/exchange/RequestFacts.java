@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.exchange;
 
+import io.scrimplb.proxy.http.ForwardedClient;
+import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.upstream.Upstream;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.RequestHead;
@@ -43,7 +46,21 @@ public final class RequestFacts {
     /** The protocol that the client asks to switch to, as it wrote it; empty for none. */
     String upgrade = "";
 
-    /** Whether the client asks to switch to another protocol. Only HTTP/1.1 connections can do that. */
+    /** Whether a parent in a tree of load balancers sent the request. */
+ boolean fromParent;
+
+ /** The only address to write into {@code X-Forwarded-For} of a trusted peer; null to add the peer to what it sent. */
+ byte @Nullable [] treeClient;
+
+ /** Notes the request's place in a tree. The top decides who the client is; the levels below don't know its trusted proxies. */
+ void inTree(ClientStream from, Upstream to, RequestHead head, TrustedNetworks proxies) {
+ fromParent = from.listener().forParents();
+ if (proxies != TrustedNetworks.NONE && (fromParent || to.levelsBelow() > 0)) {
+ treeClient = ClientPeer.literal(ForwardedClient.of(head, proxies, from.peer().inet())).getBytes(StandardCharsets.US_ASCII);
+ }
+ }
+
+ /** Whether the client asks to switch to another protocol. Only HTTP/1.1 connections can do that. */
     public boolean upgrades() {
         return !upgrade.isEmpty();
     }
@@ -64,7 +81,9 @@ public final class RequestFacts {
         requestEdits.clear();
         responseEdits.clear();
         maxBodyBytes = Long.MAX_VALUE;
-        logged = LogSpec.ALL;
+        fromParent = false;
+ treeClient = null;
+ logged = LogSpec.ALL;
         connectionLogin = head.connectionLogin;
         upgrade = head.upgrade ? head.value(head.upgradeLine) : "";
         requestIdLength = requestId(head, ids);

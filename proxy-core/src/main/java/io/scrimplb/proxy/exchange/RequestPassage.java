@@ -85,7 +85,7 @@ final class RequestPassage implements FilteredRequest {
     }
 
     private boolean mayBegin() {
-        if (CdnLoop.detected(head())) {
+        if (CdnLoop.detected(head(), fromParent())) {
             reply = LocalReply.LOOP_DETECTED;
             return false;
         }
@@ -129,7 +129,7 @@ final class RequestPassage implements FilteredRequest {
         Route found = router.find(head(), stream().listener(), snapshot());
         route = found;
         if (found == null) {
-            reply = router.reply();
+            reply = fromParent() ? Declined.UNTOUCHED.mark(router.reply()) : router.reply();
             return false;
         }
         FilterChain filters = found.filters();
@@ -173,7 +173,7 @@ final class RequestPassage implements FilteredRequest {
     public InetAddress client() {
         return ForwardedClient.of(
                 head(),
-                trusted ? snapshot().trusted() : TrustedNetworks.NONE,
+                trusted ? snapshot().trusted(stream().listener()) : TrustedNetworks.NONE,
                 stream().peer().inet());
     }
 
@@ -183,6 +183,9 @@ final class RequestPassage implements FilteredRequest {
     }
 
     @Override
+ public boolean fromParent() { return stream().listener().forParents(); }
+
+ @Override
     public boolean secure() {
         return stream().peer().secure();
     }

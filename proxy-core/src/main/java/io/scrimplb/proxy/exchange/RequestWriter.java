@@ -67,7 +67,7 @@ public final class RequestWriter {
             out.put(CLOSE);
         }
         if (trusted) {
-            extendForwarding(head, peer, out);
+            extendForwarding(head, peer, facts.treeClient, out);
         } else {
             out.put(X_FORWARDED_FOR);
             out.put(peer.address());
@@ -79,7 +79,7 @@ public final class RequestWriter {
         out.put(X_REQUEST_ID);
         facts.putRequestId(out);
         out.crlf();
-        CdnLoop.write(head, out);
+        CdnLoop.write(head, facts.fromParent, out);
         out.crlf();
     }
 
@@ -158,8 +158,12 @@ public final class RequestWriter {
         }
     }
 
-    /** Adds the peer to the forwarding headers that it sent, and writes those that it left out. */
-    private static void extendForwarding(RequestHead head, ClientPeer peer, HeadBuffer out) {
+    /**
+ * Adds the peer to the forwarding headers that it sent, and writes those that it left out.
+ *
+ * @param client replaces all addresses; null to keep them
+ */
+    private static void extendForwarding(RequestHead head, ClientPeer peer, byte @Nullable [] client, HeadBuffer out) {
         HeaderLines lines = head.lines;
         boolean protoGiven = false;
         boolean hostGiven = false;
@@ -168,7 +172,7 @@ public final class RequestWriter {
         for (int i = 0; i < lines.count; i++) {
             switch (lines.kind[i]) {
                 case HeaderField.X_FORWARDED_FOR -> {
-                    if (lines.valueEnd[i] > lines.valueStart[i]) {
+                    if (client == null && lines.valueEnd[i] > lines.valueStart[i]) {
                         out.put(head.bytes, lines.valueStart[i], lines.valueEnd[i]);
                         out.put(LIST_SEPARATOR);
                     }
@@ -179,9 +183,9 @@ public final class RequestWriter {
                 default -> {}
             }
         }
-        out.put(peer.address());
-        out.crlf();
-        if (!protoGiven) {
+        out.put(client == null ? peer.address() : client);
+ out.crlf();
+ if (!protoGiven) {
             protoLine(peer, out);
         }
         if (!hostGiven) {

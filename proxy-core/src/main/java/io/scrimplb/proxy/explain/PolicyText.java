@@ -14,7 +14,8 @@ final class PolicyText {
     private PolicyText() {}
 
     /** @param rating how the policy rates any of the endpoints now */
-    static String of(BalancePolicy policy, String application, RequestView request, Optional<Rating> rating) {
+    /** @param cookie name of the cookie that would keep a client on its endpoint */
+ static String of(BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {
         if (policy instanceof BalancePolicy.RoundRobin) {
             return "one after another, in proportion to their weights";
         } else if (policy instanceof BalancePolicy.RandomChoice) {
@@ -28,7 +29,7 @@ final class PolicyText {
         } else if (policy instanceof BalancePolicy.Hash hash) {
             return hash(hash.key(), request);
         } else if (policy instanceof BalancePolicy.Sticky sticky) {
-            return sticky(sticky, application, request, rating);
+            return sticky(sticky, cookie, request, rating);
         }
         return rating.filter(known -> known.measure() == Rating.Measure.RESOURCE_USE)
                 .map(known -> "the one whose free CPU and memory fit the request best")
@@ -51,9 +52,8 @@ final class PolicyText {
     }
 
     private static String sticky(
-            BalancePolicy.Sticky policy, String application, RequestView request, Optional<Rating> rating) {
-        String cookie = EndpointTokens.cookie(application);
-        String first = of(policy.first(), application, request, rating);
+            BalancePolicy.Sticky policy, String cookie, RequestView request, Optional<Rating> rating) {
+        String first = of(policy.first(), cookie, request, rating);
         return request.cookie(cookie) == null
                 ? "a new client without the cookie " + cookie + ", so " + first
                 : "the one that the cookie " + cookie + " names; if that cannot be used, " + first;

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.explain;
 
+import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.Rating;
 import io.scrimplb.proxy.balance.RequestView;
@@ -81,7 +82,7 @@ final class UpstreamPreview {
 
     /** Whether the request may wait for an endpoint, and gets a place in the queue. */
     boolean mayWait() {
-        return EndpointChoice.mayHelpToWait(upstream, 0, System.nanoTime())
+        return EndpointChoice.mayHelpToWait(upstream, new Pick(), System.nanoTime())
                 && upstream.queue().size() < upstream.limits().maxWaiting();
     }
 
@@ -107,7 +108,7 @@ final class UpstreamPreview {
         return new UpstreamStep(
                 upstream.name(),
                 upstream.policy().name(),
-                PolicyText.of(upstream.policy(), upstream.name(), request, rating),
+                PolicyText.of(upstream.policy(), EndpointTokens.OPEN.above(upstream.levelsBelow()).cookieOf(upstream.name()), request, rating),
                 upstream.queue().size(),
                 endpoints);
     }

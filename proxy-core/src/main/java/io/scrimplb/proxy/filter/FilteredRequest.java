@@ -16,7 +16,10 @@ public interface FilteredRequest {
     /** Whether the peer is a trusted proxy, so that the request's forwarding headers count. */
     boolean trusted();
 
-    /** Whether the request came over TLS. */
+    /** Whether a parent in a tree of load balancers sent the request. */
+ default boolean fromParent() { return false; }
+
+ /** Whether the request came over TLS. */
     boolean secure();
 
     /** Time of the current event, as {@link System#nanoTime()}. */

@@ -44,7 +44,8 @@ final class RateLimitFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        return reply(rates.take(client(request), intervalNanos, burst, request.nowNanos()));
+        // The top of a tree has counted it. Only the top sees all requests of a client.
+ return request.fromParent() ? null : reply(rates.take(client(request), intervalNanos, burst, request.nowNanos()));
     }
 
     @Override

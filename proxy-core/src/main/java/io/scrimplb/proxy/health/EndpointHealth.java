@@ -18,7 +18,9 @@ public final class EndpointHealth {
     private volatile boolean outOfService;
     private volatile boolean ready = true;
     private volatile boolean waiting;
-    private boolean leavingInSpec;
+    private boolean readyInSpec = true;
+ private boolean readyReported = true;
+ private boolean leavingInSpec;
     private boolean leavingReported;
     private boolean drainingReported;
     private volatile AdminState administered = AdminState.ENABLED;
@@ -47,13 +49,21 @@ public final class EndpointHealth {
         leavingReported = isLeaving;
         leaving = leavingInSpec || leavingReported;
         drainingReported = isDraining;
-        ready = isReady;
+        readyReported = isReady;
+ ready = readyInSpec && readyReported;
         note(EndpointFact.LEAVING, leaving);
         noteService();
         note(EndpointFact.UNHEALTHY, !ready);
     }
 
-    /** Sets what the operator of the load balancer decided, as in the last spec. */
+    /** Sets whether a child has an endpoint that is fit for requests, as in the last spec. */
+ public synchronized void childReady(boolean isReady) {
+ readyInSpec = isReady;
+ ready = readyInSpec && readyReported;
+ note(EndpointFact.UNHEALTHY, !ready);
+ }
+
+ /** Sets what the operator of the load balancer decided, as in the last spec. */
     public synchronized void administered(AdminState state) {
         administered = state;
         noteService();

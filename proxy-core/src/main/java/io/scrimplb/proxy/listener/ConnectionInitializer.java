@@ -29,6 +29,11 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     @Override
     protected void initChannel(Channel channel) {
         Snapshot snapshot = resources.context().snapshot();
+ if (listener.forParents() && !isParent(channel)) {
+ resources.context().unattributed().error(resources.loop().index(), ErrorCause.NOT_ALLOWED);
+ channel.close();
+ return;
+ }
         if (!clients.enter(channel, snapshot.limits().connections(), resources.loop(), listener)) {
             // Without an answer, which would cost what the limit has to save.
             resources.context().unattributed().error(resources.loop().index(), ErrorCause.CONNECTION_LIMIT);
@@ -38,7 +43,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         // A trusted proxy brings many clients. It may name them by the PROXY protocol.
         boolean trusted = false;
         if (channel.remoteAddress() instanceof InetSocketAddress peer) {
-            trusted = snapshot.trusted().contains(peer.getAddress());
+            trusted = snapshot.trusted(listener).contains(peer.getAddress());
             int limit = snapshot.limits().connectionsPerClient();
             if (!trusted && !clients.admit(channel, peer.getAddress(), limit)) {
                 resources.context().unattributed().error(resources.loop().index(), ErrorCause.CLIENT_CONNECTIONS);
@@ -69,12 +74,20 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
         }
     }
 
-    /** How to wait for the PROXY header of a trusted peer. */
+    private boolean isParent(Channel channel) {
+ return channel.remoteAddress() instanceof InetSocketAddress peer && resources.context().parents().contains(peer.getAddress());
+ }
+
+ /** How to wait for the PROXY header of a trusted peer. */
     private ProxyHeaderReader.Wait waitForHeader(Snapshot snapshot) {
         if (http) {
             return ProxyHeaderReader.Wait.FOR_THE_CLIENT;
         }
-        Upstream upstream = snapshot.session(listener);
+        if (listener.forParents()) {
+ // A parent always sends one, and the balancer may need the client's address.
+ return ProxyHeaderReader.Wait.FOR_A_WHILE;
+ }
+ Upstream upstream = snapshot.session(listener);
         return upstream == null || upstream.connection().proxyProtocol() == ProxyProtocol.NONE
                 ? ProxyHeaderReader.Wait.NOT
                 : ProxyHeaderReader.Wait.FOR_A_WHILE;

@@ -103,7 +103,8 @@ final class ProxyHeaderReader extends SweptHandler {
                 ClientAddresses.store(context.channel(), parser.header());
                 InetSocketAddress client = parser.header().client();
                 int limit = this.context.snapshot().limits().connectionsPerClient();
-                if (client == null || clients.admit(context.channel(), client.getAddress(), limit)) {
+                // A parent has counted the connection for its client already.
+ if (client == null || listener.forParents() || clients.admit(context.channel(), client.getAddress(), limit)) {
                     begin(context, bytes);
                 } else {
                     bytes.release();

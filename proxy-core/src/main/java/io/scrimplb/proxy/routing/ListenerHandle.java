@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import org.jspecify.annotations.Nullable;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 
 /**
@@ -15,10 +16,16 @@ public final class ListenerHandle {
 
     private final String name;
     private final ListenerCounters counters;
-    private volatile boolean retired;
+    private final @Nullable String version;
+private volatile boolean retired;
     private long retiredNanos;
 
-    public ListenerHandle(String name, ListenerCounters counters) {
+    /** A listener for clients. */
+ public ListenerHandle(String name, ListenerCounters counters) { this(name, counters, null); }
+
+ /** @param version as in {@link #version} */
+ public ListenerHandle(String name, ListenerCounters counters, @Nullable String version) {
+ this.version = version;
         this.name = name;
         this.counters = counters;
     }
@@ -31,7 +38,13 @@ public final class ListenerHandle {
         return counters;
     }
 
-    /** Whether the listener was closed. Its connections close as soon as nothing is in flight. */
+    /** Whether it serves the parents in a tree of load balancers, and no clients. */
+ public boolean forParents() { return version != null; }
+
+ /** The version of the endpoints that parents reach here; null if it serves clients. */
+ public @Nullable String version() { return version; }
+
+ /** Whether the listener was closed. Its connections close as soon as nothing is in flight. */
     public boolean retired() {
         return retired;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -28,6 +29,7 @@ public final class ProxyContext {
     private final Map<String, Long> unanswering = new ConcurrentHashMap<>();
 
     private final EndpointTrials trials = new EndpointTrials();
+    private volatile TrustedNetworks parents = TrustedNetworks.NONE;
     private volatile boolean draining;
     private final long firstRequestNanos;
     private volatile long lastRequestNanos;
@@ -127,5 +129,14 @@ public final class ProxyContext {
      */
     public long lastRequestNanos() {
         return lastRequestNanos;
+    }
+
+    /** Who may connect to the listeners for parents. */
+    public TrustedNetworks parents() {
+        return parents;
+    }
+
+    public void parents(TrustedNetworks next) {
+        parents = next;
     }
 }

@@ -139,10 +139,15 @@ public final class Snapshot {
         return trusted;
     }
 
-    /** Number of routes of all open listeners. */
+    /** Whose forwarding headers count at a listener. One for parents has checked its peers when they connected. */
+ public TrustedNetworks trusted(ListenerHandle listener) {
+ return listener.forParents() ? TrustedNetworks.ALL : trusted;
+ }
+
+ /** Number of routes of all open listeners. */
     public int routeCount() {
         return http.entrySet().stream()
-                .filter(listener -> !listener.getKey().retired())
+                .filter(listener -> !listener.getKey().retired() && !listener.getKey().forParents())
                 .mapToInt(listener -> listener.getValue().routes().size())
                 .sum();
     }

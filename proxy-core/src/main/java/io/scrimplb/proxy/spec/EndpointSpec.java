@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.spec;
 
+import java.util.Optional;
 import java.net.InetSocketAddress;
 
 /**
@@ -14,6 +15,7 @@ import java.net.InetSocketAddress;
  * @param leaving whether the member is about to leave. The endpoint is then used only if there is no other one
  * @param state what the operator decided about it
  * @param version of the application there, for {@link SplitSpec}; empty if it has none
+ * @param child what is behind it if it is another load balancer; empty for an application
  */
 public record EndpointSpec(
         String member,
@@ -22,11 +24,17 @@ public record EndpointSpec(
         boolean suspected,
         boolean leaving,
         AdminState state,
-        String version) {
+        String version,
+ Optional<ChildSpec> child) {
     /** The member of endpoints that the load balancer's own configuration names. */
     public static final String STATIC_MEMBER = "static";
 
-    /** An enabled endpoint whose member stays. */
+    /** An endpoint that is the application itself. */
+ public EndpointSpec(String member, InetSocketAddress address, int weight, boolean suspected, boolean leaving, AdminState state, String version) {
+ this(member, address, weight, suspected, leaving, state, version, Optional.empty());
+ }
+
+ /** An enabled endpoint whose member stays. */
     public EndpointSpec(String member, InetSocketAddress address, int weight, boolean suspected) {
         this(member, address, weight, suspected, false, AdminState.ENABLED, "");
     }

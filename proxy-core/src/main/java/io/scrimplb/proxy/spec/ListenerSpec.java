@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.spec;
 
+import java.util.Optional;
 import java.net.InetSocketAddress;
 
 /** A listening socket and how to treat its connections. */
@@ -9,4 +10,10 @@ public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec {
 
     /** The address to bind. With port 0 the system chooses one, which the status shows. */
     InetSocketAddress address();
+
+    /**
+     * Empty for a listener that serves clients. Else only the parents in a tree of load balancers may connect, and their requests
+     * go to the endpoints with this {@link EndpointSpec#version}.
+     */
+    Optional<String> forParents();
 }

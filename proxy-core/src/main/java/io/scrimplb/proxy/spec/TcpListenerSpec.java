@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.spec;
 
+import java.util.Optional;
 import java.net.InetSocketAddress;
 
 /**
@@ -7,4 +8,10 @@ import java.net.InetSocketAddress;
  *
  * @param upstream name of the {@link UpstreamSpec}
  */
-public record TcpListenerSpec(String name, InetSocketAddress address, String upstream) implements ListenerSpec {}
+public record TcpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents) implements ListenerSpec {
+
+ /** A listener for clients. */
+ public TcpListenerSpec(String name, InetSocketAddress address, String upstream) {
+ this(name, address, upstream, Optional.empty());
+ }
+}

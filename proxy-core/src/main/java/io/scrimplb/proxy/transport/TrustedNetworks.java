@@ -9,7 +9,10 @@ import java.util.List;
 public final class TrustedNetworks {
     public static final TrustedNetworks NONE = new TrustedNetworks(List.of());
 
-    private record Network(byte[] address, int prefixBits) {}
+    /** Every address. */
+ public static final TrustedNetworks ALL = new TrustedNetworks(List.of(new Network(new byte[4], 0), new Network(new byte[16], 0)));
+
+ private record Network(byte[] address, int prefixBits) {}
 
     private final List<Network> networks;
 

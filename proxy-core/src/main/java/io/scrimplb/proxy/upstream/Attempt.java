@@ -53,7 +53,9 @@ public final class Attempt {
     /** Whether the request has had its turn in the queue. */
     private boolean hasQueued;
 
-    private final SentRequest sent = new SentRequest();
+    private boolean childExpectsEndpoint;
+
+ private final SentRequest sent = new SentRequest();
 
     /** @param trials gets the endpoints that are put aside */
     public Attempt(Loop loop, EndpointTrials trials) {
@@ -67,7 +69,10 @@ public final class Attempt {
         pick.limit(among.limits().maxInFlight());
     }
 
-    /** Sets who sent the request. */
+    /** Limits the attempts to the version that a parent has chosen; null for any. */
+ public void only(@Nullable String version) { pick.only(version); }
+
+ /** Sets who sent the request. */
     public void from(@Nullable InetAddress address) {
         client = address;
     }
@@ -92,7 +97,7 @@ public final class Attempt {
      */
     public boolean waitForEndpoint(Runnable look) {
         Upstream among = upstream;
-        if (among == null || sent.isUnanswered() || !EndpointChoice.mayHelpToWait(among, pick.tried(), loop.now())) {
+        if (among == null || !mayHelpToWait()) {
             return false;
         }
         if (isWaiting()) {
@@ -108,7 +113,26 @@ public final class Attempt {
         return taken != null;
     }
 
-    public boolean isWaiting() {
+    /** Whether an endpoint may soon take the request, after {@link #next} has found none. */
+ public boolean mayHelpToWait() {
+ return upstream != null && !sent.isUnanswered() && (childExpectsEndpoint || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
+ }
+
+ /** Whether an endpoint got the request and did not answer it. */
+ public boolean isUnanswered() { return sent.isUnanswered(); }
+
+ /**
+ * Ends the current attempt, because its endpoint is a child that has given the request back untouched. Wakes nobody in the
+ * queue: they would be given back too, and wake each other without a pause.
+ *
+ * @param soon whether the child expects to have an endpoint soon
+ */
+ public void declined(boolean soon) {
+ childExpectsEndpoint |= soon;
+ end(Outcome.ABANDONED, false);
+ }
+
+ public boolean isWaiting() {
         return place != null && place.isWaiting();
     }
 
@@ -165,7 +189,7 @@ public final class Attempt {
         pick.at(loop.now());
         Endpoint endpoint = pick(among);
         while (endpoint != null
-                && endpoint.state().attemptBegun() > among.limits().maxInFlight()) {
+                && endpoint.state().attemptBegun() > pick.capacity(endpoint)) {
             // Another event loop was quicker.
             endpoint.state().attemptEnded();
             endpoint = pick(among);
@@ -323,14 +347,16 @@ public final class Attempt {
     }
 
     /** Ends the current attempt, if there is one. Only the first outcome counts. */
-    public void end(Outcome outcome) {
+    public void end(Outcome outcome) { end(outcome, true); }
+
+ private void end(Outcome outcome, boolean wake) {
         Endpoint endpoint = current;
         if (endpoint != null) {
             current = null;
             pick.release(endpoint.state());
             endpoint.state().attemptEnded();
             Upstream of = upstream;
-            if (of != null && of.isLimited()) {
+            if (wake && of != null && of.isLimited()) {
                 // Those in front may wait for another endpoint, which is theirs.
                 of.queue().wake(of.balancer().binds() ? Integer.MAX_VALUE : 1);
             }
@@ -368,6 +394,7 @@ public final class Attempt {
         place = null;
         client = null;
         hasQueued = false;
+ childExpectsEndpoint = false;
         sent.reset();
     }
 }

@@ -45,13 +45,12 @@ public final class EndpointChoice {
 
     /**
      * Whether some endpoints are full or out of service, or accepted connections a moment ago and probably restart.
-     *
-     * @param tried number of endpoints that were tried for the request
      */
-    public static boolean mayHelpToWait(Upstream among, int tried, long nowNanos) {
+    public static boolean mayHelpToWait(Upstream among, Pick pick, long nowNanos) {
         int unusable = 0;
         for (Endpoint endpoint : among.endpoints()) {
-            if (endpoint.state().health().disabled() || among.balancer().keepsWaiting(endpoint, nowNanos)) {
+            boolean otherVersion = pick.isVersionChosen() ? !pick.admits(endpoint) : among.balancer().keepsWaiting(endpoint, nowNanos);
+ if (endpoint.state().health().disabled() || otherVersion) {
                 // A person or a roll-out decided that, so it does not change in a moment.
                 unusable++;
             } else if (endpoint.state().health().ejection().mayBeRestarting(nowNanos)) {
@@ -59,7 +58,7 @@ public final class EndpointChoice {
             }
         }
         return among.endpoints().isEmpty()
-                || tried + unusable < among.endpoints().size();
+                || pick.tried() + unusable < among.endpoints().size();
     }
 
     /** Whether a new request has to wait, because others wait already for an endpoint that is full. */

@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  * @param limits how many requests an endpoint gets at the same time, and which wait
  * @param queue the requests that wait; shared with the snapshots before and after
  * @param retries shared with the snapshots before and after
+ * @param levelsBelow number of load balancers on the longest way to an application; 0 if no endpoint is a child
  */
 public record Upstream(
         String name,
@@ -44,7 +45,7 @@ public record Upstream(
         HealthSpec health,
         QueueSpec limits,
         RequestQueue queue,
-        RetryBudget retries) {
+        RetryBudget retries, int levelsBelow) {
     /** For routes whose requests no application may get. */
     public static final Upstream NOBODY = new Upstream(
             RouteSpec.NOBODY,
@@ -57,12 +58,12 @@ public record Upstream(
             HealthSpec.DEFAULT,
             QueueSpec.DEFAULT,
             new RequestQueue(),
-            new RetryBudget());
+            new RetryBudget(), 0);
 
     /** The same upstream for a look ahead: its balancer's choices have no influence on real requests. */
     public Upstream copy() {
         return new Upstream(
-                name, endpoints, policy, balancer.copy(), connection, tls, counters, health, limits, queue, retries);
+                name, endpoints, policy, balancer.copy(), connection, tls, counters, health, limits, queue, retries, levelsBelow);
     }
 
     /** Whether an endpoint gets only so many requests at the same time. */

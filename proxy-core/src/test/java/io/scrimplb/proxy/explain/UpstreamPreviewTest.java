@@ -107,7 +107,7 @@ final class UpstreamPreviewTest {
                 HealthSpec.DEFAULT,
                 limits,
                 queue,
-                new RetryBudget());
+                new RetryBudget(), 0);
     }
 
     /** Part of the requests that each endpoint gets. */

@@ -41,7 +41,7 @@ final class Tables {
                         HealthSpec.DEFAULT,
                         QueueSpec.DEFAULT,
                         new RequestQueue(),
-                        new RetryBudget()),
+                        new RetryBudget(), 0),
                 new RequestCounters(upstream, "web", 1));
     }
 

@@ -70,7 +70,7 @@ final class AttemptTest {
                 HealthSpec.DEFAULT,
                 new QueueSpec(1, 10, Duration.ofMillis(1)),
                 queue,
-                new RetryBudget());
+                new RetryBudget(), 0);
     }
 
     private void waitsFor(Upstream upstream) {

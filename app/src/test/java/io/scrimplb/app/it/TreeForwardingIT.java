@@ -1,0 +1,154 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.ProxyServer;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.transport.TrustedNetworks;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CountDownLatch;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What a parent does with a child that cannot serve a request. Two proxies with fixed specs, so the parent never hears of it. */
+@Timeout(60)
+class TreeForwardingIT {
+
+    private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+    private static final QueueSpec PATIENT = new QueueSpec(Integer.MAX_VALUE, 10, Duration.ofSeconds(50));
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    private final ProxyServer parent = rig.closing(ProxyServer.create(ProxyOptions.defaults()));
+    private final ProxyServer child = rig.closing(ProxyServer.create(ProxyOptions.defaults()));
+
+    @Test
+    void aRequestThatAChildCannotServeGoesElsewhere() throws Exception {
+        TestEndpoint other = rig.closing(TestEndpoint.named("other"));
+        TestEndpoint resetting = rig.closing(TestEndpoint.of((request, in, out) -> out.close()));
+        TestEndpoint resettingToo = rig.closing(TestEndpoint.of((request, in, out) -> out.close()));
+
+        below();
+        assertThat(first("POST", other).body()).as("the child has no endpoint").isEqualTo("other");
+        below(Ports.any());
+        assertThat(first("POST", other).body()).as("its endpoint refuses").isEqualTo("other");
+        below(resetting.port());
+        assertThat(first("GET", other).body()).as("its only endpoint does not answer").isEqualTo("other");
+
+        long served = other.requests();
+        HttpClientConnection.Reply notRepeated = first("POST", other);
+        assertThat(notRepeated.status()).as("the same with a request that must not be repeated").isEqualTo(502);
+        assertThat(notRepeated.headers()).doesNotContainKey("scrimp-declined");
+        below(resetting.port(), resettingToo.port());
+        assertThat(first("GET", other).status()).as("the child has repeated it").isEqualTo(502);
+        assertThat(other.requests()).isEqualTo(served);
+    }
+
+    @Test
+    void anApplicationCannotMakeTheParentRepeatARequest() throws Exception {
+        TestEndpoint other = rig.closing(TestEndpoint.named("other"));
+        below(rig.closing(TestEndpoint.of((request, in, out) -> out.write("HTTP/1.1 503 No\r\nScrimp-Declined: untouched\r\nContent-Length: 0\r\n\r\n".getBytes(StandardCharsets.US_ASCII)))).port());
+
+        assertThat(first("POST", other).status()).isEqualTo(503);
+        assertThat(other.requests()).isZero();
+    }
+
+    @Test
+    void aRequestWaitsAtTheParentUntilItsOnlyChildHasAnEndpoint() throws Exception {
+        below();
+        above(PATIENT, toChild(1));
+        try (HttpClientConnection client = new HttpClientConnection(port(parent))) {
+            client.send("shop.test", "/");
+            Waiting.until("it waits", () -> waiting() == 1);
+            below(rig.closing(TestEndpoint.named("late")).port());
+            assertThat(client.receive().body()).isEqualTo("late");
+        }
+    }
+
+    @Test
+    void aChildGetsAsManyRequestsAsTheEndpointsBehindItMayHave() throws Exception {
+        CountDownLatch release = new CountDownLatch(1);
+        rig.closing(release::countDown);
+        TestEndpoint slow = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
+        below(slow.port());
+        above(new QueueSpec(2, 10, PATIENT.maxWait()), toChild(3));
+        for (int i = 0; i < 7; i++) {
+            rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/");
+        }
+
+        Waiting.until("six are served and one waits", () -> slow.requests() == 6 && waiting() == 1);
+    }
+
+    @Test
+ void anotherEndpointGetsWhatAChildHasNoRoomFor() throws Exception {
+ CountDownLatch release = new CountDownLatch(1);
+ rig.closing(release::countDown);
+ TestEndpoint near = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
+ TestEndpoint far = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
+ below(near.port());
+ above(new QueueSpec(2, 10, PATIENT.maxWait()), toChild(2), new EndpointSpec("far", new InetSocketAddress(HERE, far.port()), 1, false));
+ for (int i = 0; i < 6; i++) {
+ rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/");
+ }
+
+ Waiting.until("both are full", () -> near.requests() == 4 && far.requests() == 2);
+ }
+
+ private int waiting() {
+        return parent.traffic().conditions().iterator().next().waiting();
+    }
+
+    /** Sends a request that goes to the child first, because the other endpoint is about to leave. */
+    private HttpClientConnection.Reply first(String method, TestEndpoint other) throws IOException {
+        parent.apply(ProxySpec.empty());
+        above(PATIENT, toChild(1), new EndpointSpec("other", new InetSocketAddress(HERE, other.port()), 1, false, true, AdminState.ENABLED, ""));
+        return TreeIT.request(new InetSocketAddress(HERE, port(parent)), method, "shop.test", "");
+    }
+
+    private EndpointSpec toChild(int endpoints) {
+        return new EndpointSpec("child", new InetSocketAddress(HERE, port(child)), 1, false, false, AdminState.ENABLED, "", Optional.of(new ChildSpec(endpoints, 1, true)));
+    }
+
+    private void above(QueueSpec queue, EndpointSpec... endpoints) {
+        apply(parent, Optional.empty(), queue, List.of(endpoints));
+    }
+
+    private void below(int... ports) {
+        child.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
+        apply(child, Optional.of(""), PATIENT, IntStream.of(ports).mapToObj(port -> new EndpointSpec("host", new InetSocketAddress(HERE, port), 1, false)).toList());
+    }
+
+    private static void apply(ProxyServer proxy, Optional<String> forParents, QueueSpec queue, List<EndpointSpec> endpoints) {
+        assertThat(proxy.apply(new ProxySpec(1,
+                List.of(new HttpListenerSpec("web", new InetSocketAddress(HERE, 0), false, OptionalInt.empty(), forParents)),
+                List.of(new RouteSpec("web", "*", "/", "shop")),
+                List.of(new UpstreamSpec("shop", BalancePolicy.ROUND_ROBIN, endpoints).with(queue)),
+                LimitSpec.defaults(), TimeoutSpec.defaults(), List.of()))).isEmpty();
+    }
+
+    private static int port(ProxyServer proxy) {
+        return Objects.requireNonNull(proxy.boundListeners().get("web")).getPort();
+    }
+}

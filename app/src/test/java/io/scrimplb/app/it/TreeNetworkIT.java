@@ -1,0 +1,198 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.JoinToken;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Trees of load balancers on hosts of their own. Each level has its own secret, and children join with tokens. */
+@Timeout(240)
+class TreeNetworkIT {
+
+    private static final int ROUND = 400;
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private Fabric fabric;
+    private int commands;
+
+    /** The load balancers of one level. */
+    private record Cluster(ClusterSecret secret, List<Integer> hosts) {
+
+        Cluster(Integer... hosts) {
+            this(ClusterSecret.generate(), List.of(hosts));
+        }
+    }
+
+    @BeforeEach
+    void lay() throws Exception {
+        fabric = rig.closing(Fabric.createOrSkip());
+        for (int host = 1; host <= 4; host++) {
+            fabric.host("h" + host, host);
+        }
+    }
+
+    @Test
+    void aServiceAtTheLeafAnswersAtTheRootAlsoAfterAMiddleDiesAndALoopIsRefused() throws Exception {
+        Cluster roots = new Cluster(1);
+        Cluster middles = new Cluster(2, 3);
+        Cluster leaves = new Cluster(4);
+        // The mistake: the root has the leaf as its parent.
+        Scrimp root = balancer(1, roots, leaves, config -> {});
+        Scrimp middle = balancer(2, middles, roots, config -> {});
+        balancer(3, middles, roots, config -> {});
+        Scrimp leaf = balancer(4, leaves, middles, config -> {});
+        Path applications = Files.createDirectory(directory.resolve("apps"));
+        ObjectNode config = member(4, leaves).put("port", 10_050);
+        config.putObject("backend-config").put("application-config-dir", applications.toString());
+        start("backend", 4, config);
+        rig.applications(fabric, "h4", "shop=8081");
+        Scrimp visitors = rig.main(TreeVisitors.class, fabric, "h1", "shop.test");
+        Site.replace(applications.resolve("first.scrimp.json"), application("first"));
+        Waiting.until("the tree stands", () -> endpoints(1, "first") == 2);
+
+        String command = tell(visitors, "await");
+        long start = System.nanoTime();
+        Site.replace(applications.resolve("shop.scrimp.json"), application("shop"));
+        answers(visitors, command);
+        Figures.tell("a service's file at the leaf to its first answer at the root", Figures.since(start));
+
+        assertThat(leaf.awaitLog("would make a loop")).contains("remove parents from one of these load balancers");
+        root.awaitLog("would make a loop");
+        assertThat(endpoints(4, "shop")).isEqualTo(1);
+
+        Waiting.until("both middles serve", () -> endpoints(1, "shop") == 2);
+        assertThat(answers(visitors, tell(visitors, "40"))).containsEntry("shop", 40);
+        command = tell(visitors, "" + ROUND);
+        middle.kill();
+        Map<String, Integer> answers = answers(visitors, command);
+        Figures.tell("requests while a middle is killed", answers.toString());
+        assertThat(answers).doesNotContainKey("failed-GET");
+        assertThat(answers.getOrDefault("failed-POST", 0)).as("at most those in flight").isLessThanOrEqualTo(TreeVisitors.CLIENTS / 2);
+    }
+
+    @Test
+    void eachRegionServesItsOwnClientsUntilItsEndpointsDie() throws Exception {
+        Assumptions.assumeTrue(Files.exists(Path.of("/dev/net/tun")), "the delay needs /dev/net/tun");
+        rig.installed("wirefilter", "vde-wirefilter", directory, Map.of(), "--help").awaitExit();
+        fabric.secondSwitch("h3", "h4");
+        List<String> wire = new ArrayList<>(fabric.on("sw"));
+        wire.addAll(List.of("dpipe vde_plug tap://near = wirefilter -d 20 = vde_plug tap://far".split(" ")));
+        rig.installed("env", "coreutils", directory, Map.of(), wire.toArray(String[]::new));
+        Cluster tops = new Cluster(1, 3);
+        Scrimp westApplication = rig.applications(fabric, "h2", "west=8081");
+        rig.applications(fabric, "h4", "east=8081");
+        for (int top : tops.hosts()) {
+            balancer(top, tops, null, settings -> {});
+            balancer(top + 1, new Cluster(top + 1), tops, settings -> {
+                ObjectNode shop = settings.putArray("static-backends").addObject().put("name", "shop").put("balance", "latency");
+                shop.putArray("domains").add("shop.test");
+                shop.putArray("addresses").add("127.0.0.1:8081");
+            });
+        }
+        Scrimp west = rig.main(TreeVisitors.class, fabric, "h1", "shop.test");
+        Scrimp east = rig.main(TreeVisitors.class, fabric, "h3", "shop.test");
+        Waiting.until("both tops know both regions", () -> endpoints(1, "shop") == 2 && endpoints(3, "shop") == 2);
+
+        staysNear(west, "west");
+        staysNear(east, "east");
+
+        westApplication.kill();
+        westApplication.awaitExit();
+        Map<String, Integer> answers = answers(west, tell(west, "100"));
+        Figures.tell("requests in the west after its endpoint died", answers.toString());
+        assertThat(answers).containsEntry("east", 100);
+        assertThat(answers.get("p50-ms")).as("the way to the east").isGreaterThanOrEqualTo(40);
+    }
+
+    /** A JVM that has just started, or a busy machine, can be slower than the way to the other region. Then that one is right. */
+    private void staysNear(Scrimp visitors, String region) {
+        Waiting.until("clients in the " + region + " stay there", () -> {
+            Map<String, Integer> answers = answers(visitors, tell(visitors, "" + ROUND));
+            Figures.tell("requests in the " + region + ", 40 ms from the other region", answers.toString());
+            return answers.getOrDefault(region, 0) >= ROUND * 0.9;
+        });
+    }
+
+    private Scrimp balancer(int host, Cluster own, @Nullable Cluster parents, Consumer<ObjectNode> change) throws IOException {
+        ObjectNode config = member(host, own);
+        ObjectNode settings = config.putObject("load-balancer-config");
+        if (parents != null) {
+            Claims claims = new Claims(List.of("shop.test", "first.test"), List.of(PortRange.of(80)));
+            settings.set("parents", seeds(host, parents).put("join-token", JoinToken.create(parents.secret(), Role.BACKEND, claims, Instant.now().plusSeconds(3_600)).reveal()));
+        }
+        change.accept(settings);
+        Scrimp process = start("lb", host, config);
+        process.awaitLog("load balancer ready");
+        return process;
+    }
+
+    private ObjectNode member(int host, Cluster cluster) {
+        return seeds(host, cluster).put("cluster-secret", cluster.secret().reveal());
+    }
+
+    private ObjectNode seeds(int host, Cluster cluster) {
+        ObjectNode config = Site.object().put("bind-address", fabric.address(host)).put("provider", "manual");
+        cluster.hosts().stream().map(fabric::address).forEach(config.putObject("provider-config").putArray("addresses")::add);
+        return config;
+    }
+
+    private Scrimp start(String role, int host, ObjectNode config) throws IOException {
+        Path file = new Site(rig, directory).write(role + host + ".json", config);
+        return rig.scrimp(role, "-c", file.toString()).environment("HOSTNAME", "h" + host).under(fabric.on("h" + host)).start();
+    }
+
+    private static String application(String name) {
+        return "{\"name\": \"%s\", \"application-port\": 8081, \"domains\": [\"%1$s.test\"], \"balance\": \"round-robin\"}".formatted(name);
+    }
+
+    private int endpoints(int host, String application) throws Exception {
+        String status = fabric.output("h" + host, "curl", "-s", "-m", "10", "http://127.0.0.1:9494/api/v1/status");
+        JsonNode read = new ObjectMapper().readTree(status);
+        // Members with tokens have endpoints before they have routes.
+        return status.contains("has just started") ? 0 : Admin.endpoints(read, application, true).size();
+    }
+
+    /** Returns the name of the command when it has begun. */
+    private String tell(Scrimp visitors, String what) throws IOException {
+        String name = "c" + ++commands;
+        visitors.say(name + " " + what);
+        visitors.awaitStdout((name + " begun")::equals, "that it has begun");
+        return name;
+    }
+
+    private static Map<String, Integer> answers(Scrimp visitors, String command) {
+        return Stream.of(visitors.awaitStdout(line -> line.startsWith(command + " done"), "the answers").split(" "))
+                .skip(2)
+                .map(pair -> pair.split("=", 2))
+                .collect(Collectors.toMap(pair -> pair[0], pair -> Integer.parseInt(pair[1]), Integer::sum, TreeMap::new));
+    }
+}
