@@ -28,17 +28,30 @@ public record Application(
         @Nullable String version,
         int weight,
         @Nullable String balance,
-        ApplicationOptions options, @Nullable Branch branch) {
+        ApplicationOptions options,
+        @Nullable Branch branch) {
     public Application {
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
     }
 
- /** An application that a backend announces. */
- public Application(String name, List<String> domains, List<String> paths, @Nullable Integer listenPort, int applicationPort, ApplicationProtocol protocol, @Nullable String version, int weight, @Nullable String balance, ApplicationOptions options) {
- this(name, domains, paths, listenPort, applicationPort, protocol, version, weight, balance, options, null);
- }
+    /** An application that a backend announces. */
+    public Application(
+            String name,
+            List<String> domains,
+            List<String> paths,
+            @Nullable Integer listenPort,
+            int applicationPort,
+            ApplicationProtocol protocol,
+            @Nullable String version,
+            int weight,
+            @Nullable String balance,
+            ApplicationOptions options) {
+        this(name, domains, paths, listenPort, applicationPort, protocol, version, weight, balance, options, null);
+    }
 
- /** What is unique in an announcement: the name, with the version if a load balancer announces it. */
- public String identity() { return branch == null || version == null ? name : name + ' ' + version; }
+    /** What is unique in an announcement: the name, with the version if a load balancer announces it. */
+    public String identity() {
+        return branch == null || version == null ? name : name + ' ' + version;
+    }
 }

@@ -1,6 +1,7 @@
 package io.scrimplb.membership;
 
 import java.util.List;
+import java.util.Locale;
 
 /**
  * What is behind an application that a load balancer announces to its parents in a tree. Such a child announces each version of
@@ -10,9 +11,22 @@ import java.util.List;
  *     names of up to 80 visible characters
  * @param endpoints number of endpoints behind the child, 1 to 1,000,000
  * @param weight sum of their weights, 1 to 1,000,000,000
- * @param ready whether one of them is fit for requests. If so, only those are counted
+ * @param state that of the best of them. Only those in this state are counted
  */
-public record Branch(List<String> path, int endpoints, int weight, boolean ready) {
+public record Branch(List<String> path, int endpoints, int weight, State state) {
+
+    /** How endpoints are doing, the best first. */
+    public enum State {
+        FIT,
+        /** Better avoided, but the application may well run. A version that waits must not take over. */
+        DOUBTED,
+        STOPPED;
+
+        /** Name in announcements. */
+        public String label() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
 
     public static final int MAX_LEVELS = 16;
     public static final int MAX_NAME_CHARS = 80;

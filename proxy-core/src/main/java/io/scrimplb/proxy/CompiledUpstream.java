@@ -1,6 +1,5 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.balance.Balancer;
 import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -11,6 +10,7 @@ import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
@@ -105,7 +105,7 @@ record CompiledUpstream(
         SlowStart slowStart = slowStart(wanted, before, now);
         List<Endpoint> endpoints = new ArrayList<>(specs.size());
         int levelsBelow = 0;
- for (EndpointSpec spec : specs) {
+        for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
             EndpointState state = states.get(key);
             if (state == null) {
@@ -120,9 +120,9 @@ record CompiledUpstream(
             state.health().administered(spec.state());
             state.health().waiting(wanted.split().waits(spec.version()));
             ChildSpec child = spec.child().orElse(null);
- state.health().childReady(child == null || child.ready());
- levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
- endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child));
+            state.health().childReady(child == null || child.ready());
+            levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
+            endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child));
         }
         Optional<HealthCheckSpec> check = SpecValidator.healthCheck(wanted, problems);
         AtomicInteger cursor = before == null ? new AtomicInteger() : before.cursor;
@@ -130,7 +130,12 @@ record CompiledUpstream(
                 name,
                 List.copyOf(endpoints),
                 wanted.policy(),
-                Balancer.compile(wanted.policy(), wanted.split(), endpoints, cursor, shared.tokens().above(levelsBelow)),
+                Balancer.compile(
+                        wanted.policy(),
+                        wanted.split(),
+                        endpoints,
+                        cursor,
+                        shared.tokens().above(levelsBelow)),
                 wanted.connection(),
                 tls(wanted, before, shared.tlsContexts(), contexts, problems),
                 before == null ? new ApplicationCounters(name, loops) : before.upstream.counters(),
@@ -140,7 +145,8 @@ record CompiledUpstream(
                         wanted.health().slowStart()),
                 wanted.queue(),
                 before == null ? new RequestQueue() : before.upstream.queue(),
-                before == null ? new RetryBudget() : before.upstream.retries(), levelsBelow);
+                before == null ? new RetryBudget() : before.upstream.retries(),
+                levelsBelow);
         return new CompiledUpstream(
                 wanted,
                 upstream,

@@ -200,11 +200,16 @@ public final class ProxyServer implements AutoCloseable {
 
     private ListenerHandle newHandle(ListenerSpec spec) {
         return new ListenerHandle(
-                spec.name(), listenerCounters.computeIfAbsent(spec.name(), n -> new ListenerCounters(n, loops.loops().size())), spec.forParents().orElse(null));
+                spec.name(),
+                listenerCounters.computeIfAbsent(
+                        spec.name(), n -> new ListenerCounters(n, loops.loops().size())),
+                spec.forParents().orElse(null));
     }
 
     private static boolean sameSocket(ListenerSpec wanted, ListenerSpec open) {
-        return open.getClass() == wanted.getClass() && open.address().equals(wanted.address()) && open.forParents().equals(wanted.forParents());
+        return open.getClass() == wanted.getClass()
+                && open.address().equals(wanted.address())
+                && open.forParents().equals(wanted.forParents());
     }
 
     /** Endpoints that are put aside after failures. */
@@ -233,9 +238,11 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     /** Sets who may connect to the {@linkplain ListenerSpec#forParents listeners for parents}. At first nobody may. */
- public void admitParents(TrustedNetworks parents) { context.parents(parents); }
+    public void admitParents(TrustedNetworks parents) {
+        context.parents(parents);
+    }
 
- /** The counters, for example for metrics. */
+    /** The counters, for example for metrics. */
     public TrafficCounters traffic() {
         return new Traffic();
     }

@@ -117,20 +117,20 @@ public final class ApplicationDefaults {
     }
 
     /**
- * What the parents in a tree are told of an application's settings: all that somebody has set, except filters and health checks.
- *
- * @param own as in {@link #of}
- * @return a JSON object; empty if nothing is set
- */
- public Optional<String> forParents(String application, @Nullable String own) {
- return merged(application, own, ValueOrigin.DEFAULT, refusal -> {}).flatMap(all -> {
- Map<String, ConfigNode.Entry> told = new LinkedHashMap<>(all.entries());
- told.keySet().removeAll(SettingsSchema.NOT_FOR_PARENTS);
- return told.isEmpty() ? Optional.empty() : Optional.of(JsonText.of(new Mapping(all.origin(), told)));
- });
- }
+     * What the parents in a tree are told of an application's settings: all that somebody has set, except filters and health checks.
+     *
+     * @param own as in {@link #of}
+     * @return a JSON object; empty if nothing is set
+     */
+    public Optional<String> forParents(String application, @Nullable String own) {
+        return merged(application, own, ValueOrigin.DEFAULT, refusal -> {}).flatMap(all -> {
+            Map<String, ConfigNode.Entry> told = new LinkedHashMap<>(all.entries());
+            told.keySet().removeAll(SettingsSchema.NOT_FOR_PARENTS);
+            return told.isEmpty() ? Optional.empty() : Optional.of(JsonText.of(new Mapping(all.origin(), told)));
+        });
+    }
 
- /** The values for an application for which nothing is set, as {@link #values}. */
+    /** The values for an application for which nothing is set, as {@link #values}. */
     List<EffectiveValue> commonValues() {
         return values("", null, ValueOrigin.DEFAULT);
     }

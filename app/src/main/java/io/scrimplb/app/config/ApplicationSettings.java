@@ -61,9 +61,11 @@ public record ApplicationSettings(
     }
 
     /** Whether a load balancer announces this key to its parents. */
- public static boolean isForParents(String key) { return !SettingsSchema.NOT_FOR_PARENTS.contains(key); }
+    public static boolean isForParents(String key) {
+        return !SettingsSchema.NOT_FOR_PARENTS.contains(key);
+    }
 
- private List<FilterSpec> filters(Predicate<FilterSpec> wanted) {
+    private List<FilterSpec> filters(Predicate<FilterSpec> wanted) {
         return filters.stream().filter(wanted).toList();
     }
 

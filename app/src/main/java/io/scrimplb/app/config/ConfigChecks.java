@@ -1,6 +1,5 @@
 package io.scrimplb.app.config;
 
-import java.net.InetAddress;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.config.schema.JsonText;
 import io.scrimplb.app.config.schema.Key;
@@ -17,6 +16,7 @@ import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,8 +36,13 @@ final class ConfigChecks {
         checkProvider(root, ScrimpSchema.PROVIDER, ScrimpSchema.PROVIDER_CONFIG);
         checkAdmin(root, role);
         new SecretChecks(problems).check(root, role);
-        checkBindAddress(root, ScrimpSchema.BIND_ADDRESS, root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN));
- root.find(ScrimpSchema.LOAD_BALANCER_CONFIG).flatMap(values -> values.find(LoadBalancerSchema.PARENTS)).ifPresent(parents -> checkParents(root, parents));
+        checkBindAddress(
+                root,
+                ScrimpSchema.BIND_ADDRESS,
+                root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN));
+        root.find(ScrimpSchema.LOAD_BALANCER_CONFIG)
+                .flatMap(values -> values.find(LoadBalancerSchema.PARENTS))
+                .ifPresent(parents -> checkParents(root, parents));
         root.find(ScrimpSchema.ADVERTISE_ADDRESS)
                 .filter(address -> address.isAnyLocalAddress() || address.isMulticastAddress())
                 .ifPresent(address -> problems.add(
@@ -190,9 +195,7 @@ final class ConfigChecks {
         }
         if (!configured && values.is(type, provider -> !provider.equals("dummy"))) {
             problems.add(
-                    values.origin(type),
-                    values.path(settings),
-                    "is required by the provider " + values.need(type));
+                    values.origin(type), values.path(settings), "is required by the provider " + values.need(type));
         }
         if (values.is(type, "manual"::equals)) {
             values.find(settings).ifPresent(this::checkManual);
@@ -200,15 +203,19 @@ final class ConfigChecks {
     }
 
     private void checkParents(Values root, Values parents) {
- checkProvider(parents, ParentsSchema.PROVIDER, ParentsSchema.PROVIDER_CONFIG);
- if (parents.is(ParentsSchema.PROVIDER, "dummy"::equals)) {
- problems.add(parents, ParentsSchema.PROVIDER, "dummy finds no parents; use one of manual, file, s3, http, dns");
- }
- new SecretChecks(problems).checkParents(root, parents);
- checkBindAddress(parents, ParentsSchema.BIND_ADDRESS, parents.has(ParentsSchema.CLUSTER_SECRET) || parents.has(ParentsSchema.JOIN_TOKEN));
- }
+        checkProvider(parents, ParentsSchema.PROVIDER, ParentsSchema.PROVIDER_CONFIG);
+        if (parents.is(ParentsSchema.PROVIDER, "dummy"::equals)) {
+            problems.add(
+                    parents, ParentsSchema.PROVIDER, "dummy finds no parents; use one of manual, file, s3, http, dns");
+        }
+        new SecretChecks(problems).checkParents(root, parents);
+        checkBindAddress(
+                parents,
+                ParentsSchema.BIND_ADDRESS,
+                parents.has(ParentsSchema.CLUSTER_SECRET) || parents.has(ParentsSchema.JOIN_TOKEN));
+    }
 
- private void checkManual(Values config) {
+    private void checkManual(Values config) {
         boolean ip = config.has(ProviderSchema.IP);
         boolean addresses = config.has(ProviderSchema.ADDRESSES);
         if (ip && addresses) {
@@ -241,9 +248,15 @@ final class ConfigChecks {
     }
 
     /** Without a secret, everybody who can reach the cluster port can join. */
-    private void checkBindAddress(Values values, Key<InetAddress> key, boolean secured) { if (secured) { return; } values.find(key)
+    private void checkBindAddress(Values values, Key<InetAddress> key, boolean secured) {
+        if (secured) {
+            return;
+        }
+        values.find(key)
                 .filter(address -> !address.isAnyLocalAddress() && !PrivateAddresses.isPrivate(address))
-                .ifPresent(address -> problems.add(values, key,
+                .ifPresent(address -> problems.add(
+                        values,
+                        key,
                         address.getHostAddress()
                                 + " is a public address, and without a cluster secret anybody could join: set"
                                 + " cluster-secret ('scrimp secret' prints one), or use a private address, such as"

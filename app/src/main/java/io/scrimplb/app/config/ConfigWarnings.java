@@ -26,10 +26,13 @@ final class ConfigWarnings {
     static List<String> of(Values root, Instant now) {
         ConfigWarnings found = new ConfigWarnings();
         root.find(ScrimpSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, "join-token", now));
- root.need(ScrimpSchema.LOAD_BALANCER_CONFIG).find(LoadBalancerSchema.PARENTS).ifPresent(parents -> {
- parents.find(ParentsSchema.JOIN_TOKEN).ifPresent(token -> found.checkToken(token, parents.path(ParentsSchema.JOIN_TOKEN), now));
- found.checkProxies(parents, ParentsSchema.SOURCE_ADDRESSES);
- });
+        root.need(ScrimpSchema.LOAD_BALANCER_CONFIG)
+                .find(LoadBalancerSchema.PARENTS)
+                .ifPresent(parents -> {
+                    parents.find(ParentsSchema.JOIN_TOKEN)
+                            .ifPresent(token -> found.checkToken(token, parents.path(ParentsSchema.JOIN_TOKEN), now));
+                    found.checkProxies(parents, ParentsSchema.SOURCE_ADDRESSES);
+                });
         found.checkUnused(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG));
         root.need(ScrimpSchema.BACKEND_CONFIG).need(ScrimpSchema.APPLICATIONS).forEach(found::checkApplication);
         found.checkProxies(root.need(ScrimpSchema.LOAD_BALANCER_CONFIG), LoadBalancerSchema.TRUSTED_PROXIES);
@@ -51,9 +54,8 @@ final class ConfigWarnings {
     private void checkToken(JoinToken token, String key, Instant now) {
         Optional<Instant> end = token.grant().joinsUntil();
         if (end.isPresent() && !token.grant().mayJoin(now)) {
-            warnings.add(
-                    key + " expired at " + end.get() + " by the clock of this machine; if the clock of the load"
-                            + " balancer agrees, create a new token there with 'scrimp token create'");
+            warnings.add(key + " expired at " + end.get() + " by the clock of this machine; if the clock of the load"
+                    + " balancer agrees, create a new token there with 'scrimp token create'");
         }
     }
 

@@ -1,6 +1,5 @@
 package io.scrimplb.app.config;
 
-import java.util.Optional;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
@@ -9,6 +8,7 @@ import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -39,7 +39,8 @@ public record LoadBalancerConfig(
         Limits limits,
         Timeouts timeouts,
         AccessLogConfig accessLog,
-        AlertConfig alerts, Optional<ParentsConfig> parents) {
+        AlertConfig alerts,
+        Optional<ParentsConfig> parents) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);

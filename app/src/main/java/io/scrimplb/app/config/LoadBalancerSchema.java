@@ -231,9 +231,12 @@ final class LoadBalancerSchema {
             "Tells webhooks when an application loses its last endpoint, a certificate is not renewed or a load balancer"
                     + " is lost. Should be the same on all load balancers.");
 
-    static final Key<Values> PARENTS = Key.of("parents", ParentsSchema.PARENTS, "Load balancers one level up in a tree. This one announces to them what it serves. A change needs a restart.");
+    static final Key<Values> PARENTS = Key.of(
+            "parents",
+            ParentsSchema.PARENTS,
+            "Load balancers one level up in a tree. This one announces to them what it serves. A change needs a restart.");
 
- static final ObjectType LOAD_BALANCER = new ObjectType(true, keys());
+    static final ObjectType LOAD_BALANCER = new ObjectType(true, keys());
 
     private static List<Key<?>> keys() {
         List<Key<?>> keys = new ArrayList<>(List.of(
@@ -257,7 +260,9 @@ final class LoadBalancerSchema {
                 LIMITS,
                 TIMEOUTS,
                 ACCESS_LOG,
-                ALERTS, PARENTS, GENERATOR,
+                ALERTS,
+                PARENTS,
+                GENERATOR,
                 GENERATOR_TARGET,
                 GENERATOR_STDOUT));
         return keys;
@@ -285,7 +290,7 @@ final class LoadBalancerSchema {
     }
 
     static LoadBalancerConfig toConfig(Values root) {
- Values values = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
+        Values values = root.need(ScrimpSchema.LOAD_BALANCER_CONFIG);
         Values limits = values.need(LIMITS);
         Values timeouts = values.need(TIMEOUTS);
         Values accessLog = values.need(ACCESS_LOG);
@@ -322,7 +327,8 @@ final class LoadBalancerSchema {
                         accessLog.need(TARGET),
                         accessLog.find(MAX_SIZE).orElse(0L),
                         accessLog.need(KEEP)),
-                AlertSchema.toConfig(values.need(ALERTS)), values.find(PARENTS).map(parents -> ParentsSchema.toConfig(parents, root)));
+                AlertSchema.toConfig(values.need(ALERTS)),
+                values.find(PARENTS).map(parents -> ParentsSchema.toConfig(parents, root)));
     }
 
     private static TlsConfig tls(Values values) {

@@ -12,7 +12,8 @@ import java.util.List;
  * @param ports from which this load balancer takes one for each version of each application
  * @param sourceAddresses networks from which they connect, beside their addresses in their cluster
  */
-public record ParentsConfig(ClusterConfig cluster, SeedSourceConfig seedSource, PortRange ports, List<AddressRange> sourceAddresses) {
+public record ParentsConfig(
+        ClusterConfig cluster, SeedSourceConfig seedSource, PortRange ports, List<AddressRange> sourceAddresses) {
 
     public ParentsConfig {
         sourceAddresses = List.copyOf(sourceAddresses);

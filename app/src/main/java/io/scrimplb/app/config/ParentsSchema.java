@@ -16,34 +16,76 @@ import java.util.Optional;
 /** The keys of {@code load-balancer-config.parents}. */
 final class ParentsSchema {
 
-    static final Key<String> PROVIDER = Key.of("provider", ProviderSchema.PROVIDER_TYPE, "Where the addresses of the parents are stored.").mandatory();
-    static final Key<Values> PROVIDER_CONFIG = Key.of("provider-config", ProviderSchema.ANY, "Settings of the provider, listed at the end of this page.");
-    static final Key<JoinToken> JOIN_TOKEN = Key.of("join-token", SecretChecks.JOIN_TOKEN,
-            "Lets this load balancer join the parents' cluster, and limits what it may offer there. 'scrimp token create' makes one on a parent.").masked();
-    static final Key<String> CLUSTER_SECRET = Key.of("cluster-secret", SecretChecks.SECRET,
-            "Secret of the parents' cluster, instead of join-token. It gives all rights there.").masked();
-    static final Key<String> CLUSTER_NAME = Key.of("cluster-name", ScalarTypes.NAME, "Name of the parents' cluster.").defaultsTo("scrimp");
-    static final Key<InetAddress> BIND_ADDRESS = Key.of("bind-address", NetworkTypes.ADDRESS,
+    static final Key<String> PROVIDER = Key.of(
+                    "provider", ProviderSchema.PROVIDER_TYPE, "Where the addresses of the parents are stored.")
+            .mandatory();
+    static final Key<Values> PROVIDER_CONFIG =
+            Key.of("provider-config", ProviderSchema.ANY, "Settings of the provider, listed at the end of this page.");
+    static final Key<JoinToken> JOIN_TOKEN = Key.of(
+                    "join-token",
+                    SecretChecks.JOIN_TOKEN,
+                    "Lets this load balancer join the parents' cluster, and limits what it may offer there. 'scrimp token create' makes one on a parent.")
+            .masked();
+    static final Key<String> CLUSTER_SECRET = Key.of(
+                    "cluster-secret",
+                    SecretChecks.SECRET,
+                    "Secret of the parents' cluster, instead of join-token. It gives all rights there.")
+            .masked();
+    static final Key<String> CLUSTER_NAME = Key.of("cluster-name", ScalarTypes.NAME, "Name of the parents' cluster.")
+            .defaultsTo("scrimp");
+    static final Key<InetAddress> BIND_ADDRESS = Key.of(
+            "bind-address",
+            NetworkTypes.ADDRESS,
             "As bind-address at the top level, for the parents' cluster. If it is set, the ports for parents listen there too.");
-    static final Key<Integer> PORT = Key.of("port", NetworkTypes.BIND_PORT,
-            "Port of this member in the parents' cluster. If it is in use, the next free one is taken. 0 lets the system choose.").defaultsTo("10000");
-    static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of("advertise-address", NetworkTypes.ADDRESS,
+    static final Key<Integer> PORT = Key.of(
+                    "port",
+                    NetworkTypes.BIND_PORT,
+                    "Port of this member in the parents' cluster. If it is in use, the next free one is taken. 0 lets the system choose.")
+            .defaultsTo("10000");
+    static final Key<InetAddress> ADVERTISE_ADDRESS = Key.of(
+            "advertise-address",
+            NetworkTypes.ADDRESS,
             "Address at which the parents reach this load balancer. Default: as for a backend.");
-    static final Key<PortRange> PORTS = Key.of("ports", NetworkTypes.PORT_RANGE,
-            "Ports at which the parents reach the applications: one for each version of each application.").defaultsTo("20000-29999");
-    static final Key<List<AddressRange>> SOURCE_ADDRESSES = Key.of("source-addresses", new ListType<>("networks", NetworkTypes.NETWORK),
+    static final Key<PortRange> PORTS = Key.of(
+                    "ports",
+                    NetworkTypes.PORT_RANGE,
+                    "Ports at which the parents reach the applications: one for each version of each application.")
+            .defaultsTo("20000-29999");
+    static final Key<List<AddressRange>> SOURCE_ADDRESSES = Key.of(
+            "source-addresses",
+            new ListType<>("networks", NetworkTypes.NETWORK),
             "Networks from which the parents connect, if not from their addresses in their cluster. Everybody there can name any client address.");
 
-    static final ObjectType PARENTS = ObjectType.optional(PROVIDER, PROVIDER_CONFIG, JOIN_TOKEN, CLUSTER_SECRET, CLUSTER_NAME, BIND_ADDRESS, PORT, ADVERTISE_ADDRESS, PORTS, SOURCE_ADDRESSES);
+    static final ObjectType PARENTS = ObjectType.optional(
+            PROVIDER,
+            PROVIDER_CONFIG,
+            JOIN_TOKEN,
+            CLUSTER_SECRET,
+            CLUSTER_NAME,
+            BIND_ADDRESS,
+            PORT,
+            ADVERTISE_ADDRESS,
+            PORTS,
+            SOURCE_ADDRESSES);
 
     private ParentsSchema() {}
 
     /** @param root the whole configuration, without problems */
     static ParentsConfig toConfig(Values parents, Values root) {
         return new ParentsConfig(
-                new ClusterConfig(parents.find(BIND_ADDRESS), parents.find(PORT), parents.need(CLUSTER_NAME),
-                        SecretChecks.secret(root, parents, CLUSTER_SECRET), Optional.empty(), parents.find(JOIN_TOKEN), parents.find(ADVERTISE_ADDRESS), 0),
-                new SeedSourceConfig(parents.need(PROVIDER), ProviderSchema.toJson(parents.need(PROVIDER), parents.find(PROVIDER_CONFIG)), root.need(ScrimpSchema.RESOLVER)),
+                new ClusterConfig(
+                        parents.find(BIND_ADDRESS),
+                        parents.find(PORT),
+                        parents.need(CLUSTER_NAME),
+                        SecretChecks.secret(root, parents, CLUSTER_SECRET),
+                        Optional.empty(),
+                        parents.find(JOIN_TOKEN),
+                        parents.find(ADVERTISE_ADDRESS),
+                        0),
+                new SeedSourceConfig(
+                        parents.need(PROVIDER),
+                        ProviderSchema.toJson(parents.need(PROVIDER), parents.find(PROVIDER_CONFIG)),
+                        root.need(ScrimpSchema.RESOLVER)),
                 parents.need(PORTS),
                 parents.need(SOURCE_ADDRESSES));
     }

@@ -156,13 +156,19 @@ final class ScrimpSchema {
 
     private static boolean isSecret(ObjectType type, String above, String path) {
         return type.keys().stream()
-                .anyMatch(key -> key.type() instanceof ObjectType inner ? isSecret(inner, Values.join(above, key.name()), path) : key.secret() && Values.join(above, key.name()).equals(path));
+                .anyMatch(key -> key.type() instanceof ObjectType inner
+                        ? isSecret(inner, Values.join(above, key.name()), path)
+                        : key.secret() && Values.join(above, key.name()).equals(path));
     }
 
     /** The type of a key. That of {@code provider-config} depends on the provider. */
     static ValueType<?> typeOf(Key<?> key, Values siblings) {
-        Key<String> provider = key.equals(ParentsSchema.PROVIDER_CONFIG) && !siblings.path().isEmpty() ? ParentsSchema.PROVIDER : PROVIDER;
- return key.name().equals(PROVIDER_CONFIG.name()) && siblings.has(provider) ? siblings.find(provider).flatMap(ProviderSchema::of).orElse(ProviderSchema.ANY)
+        Key<String> provider =
+                key.equals(ParentsSchema.PROVIDER_CONFIG) && !siblings.path().isEmpty()
+                        ? ParentsSchema.PROVIDER
+                        : PROVIDER;
+        return key.name().equals(PROVIDER_CONFIG.name()) && siblings.has(provider)
+                ? siblings.find(provider).flatMap(ProviderSchema::of).orElse(ProviderSchema.ANY)
                 : key.type();
     }
 

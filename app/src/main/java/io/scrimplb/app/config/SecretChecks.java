@@ -66,18 +66,22 @@ final class SecretChecks {
     }
 
     /** Checks how a load balancer proves itself to its parents. */
- void checkParents(Values root, Values parents) {
- checkStrength(root, parents, ParentsSchema.CLUSTER_SECRET);
- if (parents.has(ParentsSchema.CLUSTER_SECRET) && parents.has(ParentsSchema.JOIN_TOKEN)) {
- problems.add(parents, ParentsSchema.CLUSTER_SECRET, "is set together with join-token; remove one of the two");
- }
- }
+    void checkParents(Values root, Values parents) {
+        checkStrength(root, parents, ParentsSchema.CLUSTER_SECRET);
+        if (parents.has(ParentsSchema.CLUSTER_SECRET) && parents.has(ParentsSchema.JOIN_TOKEN)) {
+            problems.add(
+                    parents, ParentsSchema.CLUSTER_SECRET, "is set together with join-token; remove one of the two");
+        }
+    }
 
- /** The secret, after {@link #check} has found no problem. */
-    static Optional<ClusterSecret> secret(Values root, Key<String> key) { return secret(root, root, key); }
+    /** The secret, after {@link #check} has found no problem. */
+    static Optional<ClusterSecret> secret(Values root, Key<String> key) {
+        return secret(root, root, key);
+    }
 
- /** The same for a key of an object below the root. */
- static Optional<ClusterSecret> secret(Values root, Values object, Key<String> key) { return object.find(key).map(text -> {
+    /** The same for a key of an object below the root. */
+    static Optional<ClusterSecret> secret(Values root, Values object, Key<String> key) {
+        return object.find(key).map(text -> {
             try {
                 return ClusterSecret.parse(text, root.need(ScrimpSchema.ALLOW_WEAK_SECRET));
             } catch (SecretException checkedBefore) {
@@ -86,7 +90,8 @@ final class SecretChecks {
         });
     }
 
-    private void checkStrength(Values root, Values object, Key<String> key) { object.find(key).ifPresent(text -> {
+    private void checkStrength(Values root, Values object, Key<String> key) {
+        object.find(key).ifPresent(text -> {
             try {
                 ClusterSecret.parse(
                         text, root.find(ScrimpSchema.ALLOW_WEAK_SECRET).orElse(false));

@@ -148,12 +148,12 @@ final class SettingsSchema {
             DEFAULTS.stream().<Key<?>>map(SettingsSchema::own).toList();
 
     /**
- * Names of keys that stay at the load balancer next to the application, and are not announced to its parents. Filters must be
- * applied once, and only that load balancer can check the endpoints.
- */
- static final Set<String> NOT_FOR_PARENTS = Set.of(FILTERS.name(), HEALTH.name());
+     * Names of keys that stay at the load balancer next to the application, and are not announced to its parents. Filters must be
+     * applied once, and only that load balancer can check the endpoints.
+     */
+    static final Set<String> NOT_FOR_PARENTS = Set.of(FILTERS.name(), HEALTH.name());
 
- /** Names of keys that need requests. */
+    /** Names of keys that need requests. */
     static final Set<String> HTTP_ONLY = Set.of(
             FilterSchema.RATE_LIMIT.name(),
             FilterSchema.BODY_BYTES.name(),

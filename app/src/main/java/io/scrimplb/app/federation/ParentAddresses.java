@@ -46,7 +46,10 @@ public final class ParentAddresses {
         present = next;
         gone.keySet().removeAll(next);
         gone.values().removeIf(since -> since.plus(KEEP).isBefore(now));
-        gone.keySet().stream().limit(Math.max(0, gone.size() - MAX_GONE)).toList().forEach(gone::remove);
+        gone.keySet().stream()
+                .limit(Math.max(0, gone.size() - MAX_GONE))
+                .toList()
+                .forEach(gone::remove);
     }
 
     public Set<InetAddress> addresses() {

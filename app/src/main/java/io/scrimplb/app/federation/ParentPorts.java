@@ -98,9 +98,14 @@ public final class ParentPorts {
      *
      * @param fallback certificate for the case that the spec has none
      */
-    public ProxySpec extend(ProxySpec spec, List<ServedApplication> served, Supplier<CertificateSpec> fallback, Instant now) {
-        assign(served, spec.listeners().stream().map(one -> one.address().getPort()).collect(Collectors.toSet()), now);
-        Set<String> upstreams = spec.upstreams().stream().map(UpstreamSpec::name).collect(Collectors.toSet());
+    public ProxySpec extend(
+            ProxySpec spec, List<ServedApplication> served, Supplier<CertificateSpec> fallback, Instant now) {
+        assign(
+                served,
+                spec.listeners().stream().map(one -> one.address().getPort()).collect(Collectors.toSet()),
+                now);
+        Set<String> upstreams =
+                spec.upstreams().stream().map(UpstreamSpec::name).collect(Collectors.toSet());
         List<ListenerSpec> listeners = new ArrayList<>(spec.listeners());
         List<RouteSpec> routes = new ArrayList<>(spec.routes());
         slots.forEach((key, slot) -> {
@@ -111,13 +116,27 @@ public final class ParentPorts {
             }
         });
         TlsSpec tls = spec.tls();
-        if (tls.certificates().isEmpty() && listeners.stream().anyMatch(one -> one instanceof HttpListenerSpec http && http.tls())) {
+        if (tls.certificates().isEmpty()
+                && listeners.stream().anyMatch(one -> one instanceof HttpListenerSpec http && http.tls())) {
             tls = new TlsSpec(List.of(fallback.get()), tls.passthroughs(), tls.challenges());
         }
-        return new ProxySpec(spec.revision(), listeners, routes, spec.upstreams(), tls, spec.limits(), spec.timeouts(), spec.trustedProxies());
+        return new ProxySpec(
+                spec.revision(),
+                listeners,
+                routes,
+                spec.upstreams(),
+                tls,
+                spec.limits(),
+                spec.timeouts(),
+                spec.trustedProxies());
     }
 
-    private void listen(ServedApplication application, String version, int port, List<ListenerSpec> listeners, List<RouteSpec> routes) {
+    private void listen(
+            ServedApplication application,
+            String version,
+            int port,
+            List<ListenerSpec> listeners,
+            List<RouteSpec> routes) {
         String name = LISTENER + port;
         InetSocketAddress at = new InetSocketAddress(address, port);
         ApplicationProtocol protocol = application.protocol();
@@ -125,22 +144,29 @@ public final class ParentPorts {
             listeners.add(new TcpListenerSpec(name, at, application.name(), Optional.of(version)));
             return;
         }
-        listeners.add(new HttpListenerSpec(name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // The parent sends requests for all hosts that any child has under this name. A member with a join token must not get
+        listeners.add(new HttpListenerSpec(
+                name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
+        // The parent sends requests for all hosts that any child has under this name. A member with a join token must
+        // not get
         // those of others by choosing their name.
-        Set<String> hosts = application.trusted() ? Set.of(Claims.ANY_DOMAIN) : application.routes().keySet();
+        Set<String> hosts = application.trusted()
+                ? Set.of(Claims.ANY_DOMAIN)
+                : application.routes().keySet();
         hosts.forEach(host -> routes.add(new RouteSpec(name, host, "/", application.name())));
     }
 
     private void assign(List<ServedApplication> served, Set<Integer> ofClients, Instant now) {
         Map<Key, ServedApplication> wanted = new LinkedHashMap<>();
-        served.forEach(application -> application.versions().stream().limit(Branch.MAX_VERSIONS).forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
+        served.forEach(application -> application.versions().stream()
+                .limit(Branch.MAX_VERSIONS)
+                .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
         slots.values().removeIf(slot -> ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);
         taken.addAll(busy.keySet());
         slots.values().forEach(slot -> taken.add(slot.port));
-        long room = MAX_PORTS - wanted.keySet().stream().filter(slots::containsKey).count();
+        long room =
+                MAX_PORTS - wanted.keySet().stream().filter(slots::containsKey).count();
         for (Map.Entry<Key, ServedApplication> each : wanted.entrySet()) {
             Key key = each.getKey();
             if (!slots.containsKey(key) && room > 0) {
@@ -166,7 +192,10 @@ public final class ParentPorts {
         }
         Instant limit = now.minus(KEEP);
         busy.values().removeIf(since -> since.isBefore(limit));
-        slots.entrySet().removeIf(each -> !wanted.contains(each.getKey()) && each.getValue().goneSince != null && each.getValue().goneSince.isBefore(limit));
+        slots.entrySet()
+                .removeIf(each -> !wanted.contains(each.getKey())
+                        && each.getValue().goneSince != null
+                        && each.getValue().goneSince.isBefore(limit));
         slots.keySet().stream().filter(key -> !wanted.contains(key)).forEach(gone::add);
         gone.subList(0, Math.max(0, gone.size() - MAX_KEPT)).forEach(slots::remove);
     }
@@ -190,8 +219,13 @@ public final class ParentPorts {
      * @return whether there were any, so that {@link #extend} will choose others
      */
     public boolean giveUpBusy(List<SpecProblem> problems, Instant now) {
-        Set<String> unbound = problems.stream().filter(SpecProblem::bindFailure).map(SpecProblem::object).collect(Collectors.toSet());
-        List<Slot> failed = slots.values().stream().filter(slot -> unbound.contains("listener " + LISTENER + slot.port)).toList();
+        Set<String> unbound = problems.stream()
+                .filter(SpecProblem::bindFailure)
+                .map(SpecProblem::object)
+                .collect(Collectors.toSet());
+        List<Slot> failed = slots.values().stream()
+                .filter(slot -> unbound.contains("listener " + LISTENER + slot.port))
+                .toList();
         failed.forEach(slot -> busy.put(slot.port, now));
         return slots.values().removeAll(failed);
     }

@@ -45,8 +45,10 @@ public record SavedBranch(Set<InetAddress> parents, Map<ParentPorts.Key, Integer
     /** The content of the file. */
     public String text(String cluster) {
         StringBuilder text = new StringBuilder(cluster).append('\n');
-        parents.forEach(parent -> text.append(PARENT).append(parent.getHostAddress()).append('\n'));
-        ports.forEach((key, port) -> text.append("port " + port + ' ' + key.application() + ' ' + key.version() + '\n'));
+        parents.forEach(
+                parent -> text.append(PARENT).append(parent.getHostAddress()).append('\n'));
+        ports.forEach(
+                (key, port) -> text.append("port " + port + ' ' + key.application() + ' ' + key.version() + '\n'));
         return text.toString();
     }
 }

@@ -38,7 +38,8 @@ final class ChildOffers {
      * @param check makes the offer for one of them
      */
     Offer join(List<Application> versions, Function<Application, Offer> check) {
-        List<Offer> offers = versions.stream().limit(Branch.MAX_VERSIONS).map(check).toList();
+        List<Offer> offers =
+                versions.stream().limit(Branch.MAX_VERSIONS).map(check).toList();
         Offer first = offers.get(0);
         Set<String> refusals = new LinkedHashSet<>();
         Map<InetSocketAddress, Offer.Version> accepted = new LinkedHashMap<>();
@@ -53,14 +54,36 @@ final class ChildOffers {
             }
         }
         if (versions.size() > offers.size()) {
-            refusals.add(first.source() + " offers more than " + Branch.MAX_VERSIONS + " versions; the others are left out");
+            refusals.add(
+                    first.source() + " offers more than " + Branch.MAX_VERSIONS + " versions; the others are left out");
         }
-        return new Offer(first.source(), first.protocol(), first.usable(), List.copyOf(accepted.keySet()), first.routes(), first.rights(), first.terms(), List.copyOf(refusals), List.copyOf(accepted.values()));
+        return new Offer(
+                first.source(),
+                first.protocol(),
+                first.usable(),
+                List.copyOf(accepted.keySet()),
+                first.routes(),
+                first.rights(),
+                first.terms(),
+                List.copyOf(refusals),
+                List.copyOf(accepted.values()));
     }
 
     private Offer loop(Offer offer, Branch branch) {
-        String round = branch.path().stream().dropWhile(name -> !ownCluster.contains(name)).collect(Collectors.joining(" > "));
-        String refusal = offer.source() + " would make a loop (" + round + " > here) and is left out: remove parents from one of these load balancers";
-        return new Offer(offer.source(), offer.protocol(), false, List.of(), RouteSet.NONE, offer.rights(), offer.terms(), List.of(refusal), List.of());
+        String round = branch.path().stream()
+                .dropWhile(name -> !ownCluster.contains(name))
+                .collect(Collectors.joining(" > "));
+        String refusal = offer.source() + " would make a loop (" + round
+                + " > here) and is left out: remove parents from one of these load balancers";
+        return new Offer(
+                offer.source(),
+                offer.protocol(),
+                false,
+                List.of(),
+                RouteSet.NONE,
+                offer.rights(),
+                offer.terms(),
+                List.of(refusal),
+                List.of());
     }
 }

@@ -1,12 +1,12 @@
 package io.scrimplb.app.registry;
 
-import io.scrimplb.membership.Branch;
 import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.rollout.ApplicationVersion;
 import io.scrimplb.app.rollout.OfferedVersion;
 import io.scrimplb.app.rollout.RolloutSettings;
 import io.scrimplb.app.rollout.VersionRange;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.net.InetSocketAddress;
@@ -36,29 +36,49 @@ record Offer(
         RouteSet routes,
         Claims rights,
         Terms terms,
-        List<String> refusals, List<Version> versions) {
+        List<String> refusals,
+        List<Version> versions) {
     /** Source of the applications in the load balancer's own configuration file. Handles of members differ from it. */
     static final String STATIC = EndpointSpec.STATIC_MEMBER;
 
     /** One version of the application at a child. */
- record Version(InetSocketAddress endpoint, Terms terms) {}
+    record Version(InetSocketAddress endpoint, Terms terms) {}
 
- /** The offer itself, or one offer for each version of a child. */
- List<Offer> byVersion() {
- return versions.isEmpty() ? List.of(this) : versions.stream().map(one -> new Offer(source, protocol, usable, List.of(one.endpoint()), routes, rights, one.terms(), refusals, List.of())).toList();
- }
+    /** The offer itself, or one offer for each version of a child. */
+    List<Offer> byVersion() {
+        return versions.isEmpty()
+                ? List.of(this)
+                : versions.stream()
+                        .map(one -> new Offer(
+                                source,
+                                protocol,
+                                usable,
+                                List.of(one.endpoint()),
+                                routes,
+                                rights,
+                                one.terms(),
+                                refusals,
+                                List.of()))
+                        .toList();
+    }
 
- /** Whether the source is a load balancer, one level down in a tree. */
- boolean isChild() { return terms.branch() != null; }
+    /** Whether the source is a load balancer, one level down in a tree. */
+    boolean isChild() {
+        return terms.branch() != null;
+    }
 
- boolean isStatic() {
+    boolean isStatic() {
         return source.equals(STATIC);
     }
 
     /** Its version. Only for an offer with endpoints. */
     OfferedVersion offeredVersion(RolloutSettings settings) {
         Branch branch = terms.branch();
- return new OfferedVersion(terms.version(), branch == null ? endpoints.size() : branch.endpoints(), terms.compatibleWith(), settings);
+        return new OfferedVersion(
+                terms.version(),
+                branch == null ? endpoints.size() : branch.endpoints(),
+                terms.compatibleWith(),
+                settings);
     }
 
     /** The routes that the offer asks for, with its rank. */
@@ -88,7 +108,16 @@ record Offer(
     Offer withHosts(Set<String> hosts, String refusal) {
         List<String> all = new ArrayList<>(refusals);
         all.add(refusal);
-        return new Offer(source, protocol, usable, endpoints, routes.withHosts(hosts), rights, terms, List.copyOf(all), versions);
+        return new Offer(
+                source,
+                protocol,
+                usable,
+                endpoints,
+                routes.withHosts(hosts),
+                rights,
+                terms,
+                List.copyOf(all),
+                versions);
     }
 
     Offer withRoutes(RouteSet equal) {
@@ -103,8 +132,8 @@ record Offer(
      * @param connection how to connect to its endpoints
      * @param settings how to treat its requests; empty if its endpoints are left out because that is not known
      * @param written the settings that it sets itself, a JSON object; null if there are none
- * @param listenPort the port that it asks for; null for the default
- * @param branch what is behind it if the source is a child in a tree; else null
+     * @param listenPort the port that it asks for; null for the default
+     * @param branch what is behind it if the source is a child in a tree; else null
      */
     record Terms(
             int weight,
@@ -112,10 +141,12 @@ record Offer(
             List<VersionRange> compatibleWith,
             ConnectionTerms connection,
             Optional<ApplicationSettings> settings,
-            @Nullable String written, @Nullable Integer listenPort, @Nullable Branch branch) {
+            @Nullable String written,
+            @Nullable Integer listenPort,
+            @Nullable Branch branch) {
         private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
 
- /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */
+        /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */
         List<String> differences(Terms other) {
             List<String> different = new ArrayList<>();
             if (!connection.equals(other.connection)) {
@@ -127,10 +158,10 @@ record Offer(
                 different.remove("rollout");
             }
             if (branch != null) {
- // A child applies these itself, and has its own way to the application.
- different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
- }
- return different;
+                // A child applies these itself, and has its own way to the application.
+                different.removeIf(key -> !ApplicationSettings.isForParents(key) || key.equals(CONNECTION));
+            }
+            return different;
         }
     }
 }

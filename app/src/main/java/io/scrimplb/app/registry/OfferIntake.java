@@ -1,17 +1,17 @@
 package io.scrimplb.app.registry;
 
-import io.scrimplb.membership.ClusterView;
-import java.util.stream.Collectors;
-import java.util.List;
-import java.util.function.Function;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +23,7 @@ final class OfferIntake {
     private final ApplicationQuota quota;
     private final ApplicationTable applications;
     private final ChildOffers children = new ChildOffers();
- private OfferValidator validator;
+    private OfferValidator validator;
 
     OfferIntake(
             ClaimPolicy policy, EndpointAddressRules addresses, ApplicationQuota quota, ApplicationTable applications) {
@@ -39,9 +39,11 @@ final class OfferIntake {
     }
 
     /** Takes a view, for the announcements that follow. */
- void view(ClusterView view) { children.view(view); }
+    void view(ClusterView view) {
+        children.view(view);
+    }
 
- /** Checks an application from the load balancer's own file. */
+    /** Checks an application from the load balancer's own file. */
     Offer fromFile(StaticApplication application) {
         return validator.fromFile(application);
     }
@@ -56,9 +58,15 @@ final class OfferIntake {
     void replace(String source, @Nullable InetAddress own, Announcement announcement, MemberFacts facts, Instant now) {
         Claims rights = comparable(facts.claims());
         Map<String, Offer> offers = new LinkedHashMap<>();
-Function<Application, Offer> check = application -> validator.announced(source, application, addresses.check(own, announcement.advertiseAddress(), application.applicationPort(), facts), rights);
- Map<String, List<Application>> byName = announcement.applications().stream().collect(Collectors.groupingBy(Application::name, LinkedHashMap::new, Collectors.toList()));
- byName.forEach((name, same) -> offers.put(name, same.get(0).branch() == null ? check.apply(same.get(0)) : children.join(same, check)));
+        Function<Application, Offer> check = application -> validator.announced(
+                source,
+                application,
+                addresses.check(own, announcement.advertiseAddress(), application.applicationPort(), facts),
+                rights);
+        Map<String, List<Application>> byName = announcement.applications().stream()
+                .collect(Collectors.groupingBy(Application::name, LinkedHashMap::new, Collectors.toList()));
+        byName.forEach((name, same) ->
+                offers.put(name, same.get(0).branch() == null ? check.apply(same.get(0)) : children.join(same, check)));
         ApplicationQuota.Fitting fitting = quota.fit(source, rights, offers, name -> applications.offer(source, name));
         applications.replace(source, fitting.offers(), now);
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));

@@ -1,6 +1,5 @@
 package io.scrimplb.app.registry;
 
-import io.scrimplb.membership.Branch;
 import io.scrimplb.app.certificates.PemException;
 import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.rollout.ApplicationVersion;
@@ -8,6 +7,7 @@ import io.scrimplb.app.rollout.VersionRange;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -94,16 +94,21 @@ final class OfferValidator {
                     + " or application-port there");
         }
         Branch branch = application.branch();
- return offer(
+        return offer(
                 source,
                 application.protocol(),
                 endpoint == null || connection.isEmpty() || settings.isEmpty() ? List.of() : List.of(endpoint),
                 request,
-                new Offer.Terms( branch == null ? weight(application.weight()) : branch.weight(),
+                new Offer.Terms(
+                        branch == null ? weight(application.weight()) : branch.weight(),
                         ApplicationVersion.of(application.name(), application.version()),
                         ranges(application.options()),
                         connection.orElse(ConnectionTerms.DEFAULT),
-                        settings, own, application.listenPort(), branch), refusals);
+                        settings,
+                        own,
+                        application.listenPort(),
+                        branch),
+                refusals);
     }
 
     /** Checks an application from the load balancer's own file. It needs no permission, but has to be well-formed. */
@@ -132,7 +137,11 @@ final class OfferValidator {
                         ApplicationVersion.of(application.name(), application.version()),
                         ranges(application.options()),
                         connection.orElse(ConnectionTerms.DEFAULT),
-                        settings, own, application.listenPort(), null), refusals);
+                        settings,
+                        own,
+                        application.listenPort(),
+                        null),
+                refusals);
     }
 
     /**
@@ -234,7 +243,8 @@ final class OfferValidator {
                 routes,
                 request.rights(),
                 terms,
-                List.copyOf(refusals), List.of());
+                List.copyOf(refusals),
+                List.of());
     }
 
     private static String asks(Request request, int asked, int port) {

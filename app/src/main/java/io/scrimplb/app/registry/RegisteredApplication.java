@@ -223,19 +223,21 @@ final class RegisteredApplication {
     /** Offers whose endpoints get requests: those in use, then retained ones. A child has one for each version. */
     List<Offer> servingOffers() {
         List<Offer> serving = new ArrayList<>();
- offersInUse().forEach(offer -> serving.addAll(offer.byVersion()));
-        retained.inUse().stream().filter(offer -> offer.protocol() == protocol).forEach(offer -> serving.addAll(offer.byVersion()));
+        offersInUse().forEach(offer -> serving.addAll(offer.byVersion()));
+        retained.inUse().stream()
+                .filter(offer -> offer.protocol() == protocol)
+                .forEach(offer -> serving.addAll(offer.byVersion()));
         return serving;
     }
 
     /** The offer whose settings hold for all: of the most trusted ones the first with the current version, else the first. */
     Optional<Offer> decisiveOffer() {
         List<Offer> trusted = mostTrusted();
- if (!trusted.stream().allMatch(Offer::isChild)) {
- // Children announce no filters, which may protect the other endpoints.
- trusted.removeIf(Offer::isChild);
- }
- return first(trusted, offer -> offer.terms().version().equals(plan.current()))
+        if (!trusted.stream().allMatch(Offer::isChild)) {
+            // Children announce no filters, which may protect the other endpoints.
+            trusted.removeIf(Offer::isChild);
+        }
+        return first(trusted, offer -> offer.terms().version().equals(plan.current()))
                 .or(() -> first(trusted, offer -> true));
     }
 
@@ -308,7 +310,11 @@ final class RegisteredApplication {
                 next.add(offer.request());
             }
         }
-        retained.settle(offersInUse(), offer -> offer.byVersion().stream().allMatch(one -> plan.holdsBack(one.terms().version())), now);
+        retained.settle(
+                offersInUse(),
+                offer -> offer.byVersion().stream()
+                        .allMatch(one -> plan.holdsBack(one.terms().version())),
+                now);
         for (Offer offer : retained.inUse()) {
             // It still serves, so its routes are not free.
             next.removeIf(request ->

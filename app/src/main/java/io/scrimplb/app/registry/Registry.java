@@ -107,7 +107,7 @@ public final class Registry {
     public ViewOutcome view(ClusterView view) {
         boolean firstView = !viewed;
         viewed = true;
- intake.view(view);
+        intake.view(view);
         // Trusted backends of an earlier run show who owns which names, so nobody has to wait.
         if (firstView && !leasesRestored && members.away().stream().noneMatch(RegisteredMember::isTrusted)) {
             limitedWaitEnd = Optional.of(clock.instant().plus(LIMITED_WAIT));
@@ -342,9 +342,12 @@ public final class Registry {
     }
 
     /** What the spec serves, for the parents in a tree. */
- public List<ServedApplication> served() { refresh(); return table.served(policy); }
+    public List<ServedApplication> served() {
+        refresh();
+        return table.served(policy);
+    }
 
- /** Problems that a person has to fix. */
+    /** Problems that a person has to fix. */
     public List<Problem> problems() {
         refresh();
         return table.problems();

@@ -1,6 +1,5 @@
 package io.scrimplb.app.registry;
 
-import org.jspecify.annotations.Nullable;
 import io.scrimplb.app.certificates.TlsMaterial;
 import io.scrimplb.app.rollout.Rollouts;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -22,6 +21,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What follows from the present members and their offers: the spec, the problems, and the hosts that need certificates.
@@ -39,9 +39,9 @@ final class RoutingTable {
 
     private OperatorDecisions decisions = OperatorDecisions.NONE;
     /** Null until somebody asks, which only a child in a tree does. */
- private @Nullable List<ServedApplication> served;
+    private @Nullable List<ServedApplication> served;
 
- private long revision;
+    private long revision;
     private ProxySpec spec = ProxySpec.empty();
     private List<Problem> problems = List.of();
     private Map<String, RouteTexts> routeTexts = Map.of();
@@ -103,12 +103,15 @@ final class RoutingTable {
     }
 
     /** As {@link Registry#served}. */
- List<ServedApplication> served(RegistryPolicy policy) {
- if (served == null) { served = ServedApplications.of(spec, applications.applications(), policy.claims().defaults(), decisions); }
- return served;
- }
+    List<ServedApplication> served(RegistryPolicy policy) {
+        if (served == null) {
+            served = ServedApplications.of(
+                    spec, applications.applications(), policy.claims().defaults(), decisions);
+        }
+        return served;
+    }
 
- SortedSet<String> certificateHosts() {
+    SortedSet<String> certificateHosts() {
         return certificateHosts;
     }
 
@@ -128,7 +131,7 @@ final class RoutingTable {
     void update(RegistryPolicy policy, TlsMaterial material, boolean limitedWait, Instant now) {
         List<ProblemFinder.Finding> findings = new ArrayList<>();
         served = null;
- followAwayBackends(findings, now);
+        followAwayBackends(findings, now);
         applications
                 .refusals()
                 .forEach((source, message) ->

@@ -38,12 +38,20 @@ public record ServedApplication(
      * @param compatibleWith the ranges that all its endpoints name
      * @param settings for the parents, a JSON object; null for none
      */
-    public record Version(String text, List<String> compatibleWith, @Nullable String settings, List<Endpoint> endpoints) {}
+    public record Version(
+            String text,
+            List<String> compatibleWith,
+            @Nullable String settings,
+            List<Endpoint> endpoints) {}
 
     /**
      * @param member its name in the spec
      * @param weight of a child, the sum of those behind it
      * @param branch what is behind it if it is a child; else null
      */
-    public record Endpoint(String member, InetSocketAddress address, int weight, @Nullable Branch branch) {}
+    public record Endpoint(
+            String member,
+            InetSocketAddress address,
+            int weight,
+            @Nullable Branch branch) {}
 }

@@ -44,19 +44,27 @@ final class ServedApplications {
     }
 
     /** Those with endpoints and routes, by name. */
-    static List<ServedApplication> of(ProxySpec spec, Map<String, RegisteredApplication> applications, ApplicationDefaults defaults, OperatorDecisions decisions) {
+    static List<ServedApplication> of(
+            ProxySpec spec,
+            Map<String, RegisteredApplication> applications,
+            ApplicationDefaults defaults,
+            OperatorDecisions decisions) {
         ServedApplications finder = new ServedApplications(spec, defaults, decisions);
         return spec.upstreams().stream()
-                .flatMap(upstream -> Stream.ofNullable(applications.get(upstream.name())).flatMap(known -> finder.served(upstream, known).stream()))
+                .flatMap(upstream -> Stream.ofNullable(applications.get(upstream.name()))
+                        .flatMap(known -> finder.served(upstream, known).stream()))
                 .toList();
     }
 
     private Map<String, Set<String>> hosts(String application, String listener) {
-        return routes.computeIfAbsent(application, name -> new HashMap<>()).computeIfAbsent(listener, name -> new TreeMap<>());
+        return routes.computeIfAbsent(application, name -> new HashMap<>())
+                .computeIfAbsent(listener, name -> new TreeMap<>());
     }
 
     private void add(String application, String listener, String host, List<String> paths) {
-        hosts(application, listener).computeIfAbsent(host, name -> new TreeSet<>()).addAll(paths);
+        hosts(application, listener)
+                .computeIfAbsent(host, name -> new TreeSet<>())
+                .addAll(paths);
     }
 
     private Optional<ServedApplication> served(UpstreamSpec upstream, RegisteredApplication application) {
@@ -64,43 +72,69 @@ final class ServedApplications {
         List<Offer> serving = application.servingOffers();
         serving.removeIf(offer -> offer.endpoints().isEmpty());
         List<Offer> trusted = application.mostTrusted();
-        Predicate<Offer> routed = offer -> !offer.routes().isEmpty() && byListener.containsKey(Integer.toString(offer.routes().port()));
+        Predicate<Offer> routed = offer -> !offer.routes().isEmpty()
+                && byListener.containsKey(Integer.toString(offer.routes().port()));
         if (serving.isEmpty() || trusted.isEmpty()) {
             return Optional.empty();
         }
-        return Stream.concat(application.decisiveOffer().stream(), serving.stream()).filter(routed).findFirst().map(first -> {
-            int port = first.routes().port();
-            return new ServedApplication(
-                    upstream,
-                    first.protocol(),
-                    port,
-                    first.terms().listenPort(),
-                    byListener.getOrDefault(Integer.toString(port), Map.of()),
-                    serving.stream().filter(routed).anyMatch(offer -> offer.routes().port() != port),
-                    serving.stream().allMatch(offer -> offer.rights().unlimited()),
-                    versions(application, serving, trusted));
-        });
+        return Stream.concat(application.decisiveOffer().stream(), serving.stream())
+                .filter(routed)
+                .findFirst()
+                .map(first -> {
+                    int port = first.routes().port();
+                    return new ServedApplication(
+                            upstream,
+                            first.protocol(),
+                            port,
+                            first.terms().listenPort(),
+                            byListener.getOrDefault(Integer.toString(port), Map.of()),
+                            serving.stream()
+                                    .filter(routed)
+                                    .anyMatch(offer -> offer.routes().port() != port),
+                            serving.stream().allMatch(offer -> offer.rights().unlimited()),
+                            versions(application, serving, trusted));
+                });
     }
 
-    private List<ServedApplication.Version> versions(RegisteredApplication application, List<Offer> serving, List<Offer> trusted) {
+    private List<ServedApplication.Version> versions(
+            RegisteredApplication application, List<Offer> serving, List<Offer> trusted) {
         Map<ApplicationVersion, List<Offer>> byVersion = new LinkedHashMap<>();
         application.plan().versions().forEach(entry -> byVersion.put(entry.version(), new ArrayList<>()));
-        serving.forEach(offer -> byVersion.computeIfAbsent(offer.terms().version(), version -> new ArrayList<>()).add(offer));
-        application.plan().versions().stream().filter(entry -> entry.role() == RolloutPlan.Role.ROLLED_BACK).forEach(entry -> byVersion.remove(entry.version()));
-        return byVersion.values().stream().filter(offers -> !offers.isEmpty()).map(offers -> version(application.name(), offers, trusted)).toList();
+        serving.forEach(offer -> byVersion
+                .computeIfAbsent(offer.terms().version(), version -> new ArrayList<>())
+                .add(offer));
+        application.plan().versions().stream()
+                .filter(entry -> entry.role() == RolloutPlan.Role.ROLLED_BACK)
+                .forEach(entry -> byVersion.remove(entry.version()));
+        return byVersion.values().stream()
+                .filter(offers -> !offers.isEmpty())
+                .map(offers -> version(application.name(), offers, trusted))
+                .toList();
     }
 
     /** A version brings its own settings, unless the members of another one are trusted more. */
     private ServedApplication.Version version(String name, List<Offer> offers, List<Offer> trusted) {
         ApplicationVersion version = offers.get(0).terms().version();
-        Offer deciding = trusted.stream().filter(offer -> offer.terms().version().equals(version)).findFirst()
-                .orElseGet(() -> Collections.max(trusted, Comparator.comparing(offer -> offer.terms().version())));
+        Offer deciding = trusted.stream()
+                .filter(offer -> offer.terms().version().equals(version))
+                .findFirst()
+                .orElseGet(() -> Collections.max(
+                        trusted, Comparator.comparing(offer -> offer.terms().version())));
         List<VersionRange> ranges = new ArrayList<>(offers.get(0).terms().compatibleWith());
         List<ServedApplication.Endpoint> endpoints = new ArrayList<>();
         for (Offer offer : offers) {
             ranges.retainAll(offer.terms().compatibleWith());
-            offer.endpoints().forEach(at -> endpoints.add(new ServedApplication.Endpoint(offer.source(), at, decisions.weight(name, offer, at), offer.terms().branch())));
+            offer.endpoints()
+                    .forEach(at -> endpoints.add(new ServedApplication.Endpoint(
+                            offer.source(),
+                            at,
+                            decisions.weight(name, offer, at),
+                            offer.terms().branch())));
         }
-        return new ServedApplication.Version(version.text(), ranges.stream().map(VersionRange::toString).toList(), defaults.forParents(name, deciding.terms().written()).orElse(null), endpoints);
+        return new ServedApplication.Version(
+                version.text(),
+                ranges.stream().map(VersionRange::toString).toList(),
+                defaults.forParents(name, deciding.terms().written()).orElse(null),
+                endpoints);
     }
 }

@@ -1,14 +1,15 @@
 package io.scrimplb.app.registry;
 
-import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.app.certificates.TlsMaterial;
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
@@ -212,8 +213,9 @@ final class SpecDerivation {
         Optional<MaintenanceSpec> maintenance = decisions.maintenance(application.name());
         List<EndpointSpec> endpoints = new ArrayList<>();
         List<Offer> serving = application.servingOffers();
- double scale = weightScale(application.name(), serving);
- for (Offer offer : serving) {
+        double scale = weightScale(application.name(), serving);
+        for (Offer offer : serving) {
+            Branch branch = offer.terms().branch();
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 ListenerSpec listener = listeners.get(endpoint.getPort());
                 if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
@@ -229,13 +231,15 @@ final class SpecDerivation {
                         offer.source(),
                         endpoint,
                         (int) Math.max(1, Math.round(scale * decisions.weight(application.name(), offer, endpoint))),
-                        suspected.contains(offer.source()),
+                        suspected.contains(offer.source())
+                                || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
                         // Connections that are not HTTP cannot get a message. They are closed at once.
                         maintenance.isPresent() && !http
                                 ? AdminState.DISABLED
                                 : decisions.state(application.name(), offer, endpoint),
-                        offer.terms().version().text(), Optional.ofNullable(offer.terms().branch()).map(branch -> new ChildSpec(branch.endpoints(), branch.path().size(), branch.ready()))));
+                        offer.terms().version().text(),
+                        Optional.ofNullable(branch).map(SpecDerivation::child)));
             }
         }
         endpoints.sort(ENDPOINT_ORDER);
@@ -275,18 +279,24 @@ final class SpecDerivation {
                 application.plan().split());
     }
 
-    /** The weights of children are sums. All weights shrink alike until the largest one is in the proxy's range. */
- private double weightScale(String application, List<Offer> serving) {
- int largest = OfferValidator.MAX_WEIGHT;
- for (Offer offer : serving) {
- if (offer.isChild() && !offer.endpoints().isEmpty()) {
- largest = Math.max(largest, decisions.weight(application, offer, offer.endpoints().get(0)));
- }
- }
- return (double) OfferValidator.MAX_WEIGHT / largest;
- }
+    private static ChildSpec child(Branch branch) {
+        return new ChildSpec(branch.endpoints(), branch.path().size(), branch.state() != Branch.State.STOPPED);
+    }
 
- /** Only checks notice that a server without a backend process has stopped. */
+    /** The weights of children are sums. All weights shrink alike until the largest one is in the proxy's range. */
+    private double weightScale(String application, List<Offer> serving) {
+        int largest = OfferValidator.MAX_WEIGHT;
+        for (Offer offer : serving) {
+            if (offer.isChild() && !offer.endpoints().isEmpty()) {
+                largest = Math.max(
+                        largest,
+                        decisions.weight(application, offer, offer.endpoints().get(0)));
+            }
+        }
+        return (double) OfferValidator.MAX_WEIGHT / largest;
+    }
+
+    /** Only checks notice that a server without a backend process has stopped. */
     private static HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
                 && application.offersInUse().stream().anyMatch(offer -> LeasedApplication.isId(offer.source()));

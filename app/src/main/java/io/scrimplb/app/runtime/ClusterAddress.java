@@ -38,11 +38,12 @@ record ClusterAddress(InetAddress bind, int port, @Nullable InetAddress advertis
      * advertise-address}, or what the resolver finds. May block for some seconds with resolvers like {@code ec2}.
      */
     static ClusterAddress of(LoadedConfig loaded, Role role) throws StartException {
-        return of(loaded.config().cluster(), loaded.config().seedSource().resolver(), role); }
+        return of(loaded.config().cluster(), loaded.config().seedSource().resolver(), role);
+    }
 
- /** The same for any cluster, such as that of the parents. */
- static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws StartException {
- InetAddress configured = config.bindAddress().orElse(null);
+    /** The same for any cluster, such as that of the parents. */
+    static ClusterAddress of(ClusterConfig config, String resolver, Role role) throws StartException {
+        InetAddress configured = config.bindAddress().orElse(null);
         InetAddress advertise = config.advertiseAddress().orElse(null);
         InetAddress bind;
         if (!config.secured()) {

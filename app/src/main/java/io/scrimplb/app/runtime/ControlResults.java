@@ -1,6 +1,5 @@
 package io.scrimplb.app.runtime;
 
-import org.jspecify.annotations.Nullable;
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.condition.MemberConditions;
 import io.scrimplb.app.control.ControlOutput;
@@ -18,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the results of the control loop on to the proxy and to everything else that depends on them.
@@ -32,7 +32,8 @@ record ControlResults(
         MemberConditions conditions,
         MissingCertificates missingCertificates,
         SavedBackends savedBackends,
-        ClusterPresence cluster, @Nullable Parents parents)
+        ClusterPresence cluster,
+        @Nullable Parents parents)
         implements ControlOutput {
     /** Timeout for checking an endpoint of an away backend. Enough for a lost packet, which is sent again after 1 s. */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
@@ -73,7 +74,9 @@ record ControlResults(
     @Override
     public void backendsKnown(List<SavedBackend> backends, boolean complete) {
         savedBackends.keep(backends);
- if (parents != null) { parents.follow(); }
+        if (parents != null) {
+            parents.follow();
+        }
         if (complete) {
             proxy.accept();
         }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.runtime;
 
-import io.scrimplb.app.config.ParentsConfig;
 import io.scrimplb.app.accesslog.RequestLogs;
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.admin.AdminServer;
@@ -16,6 +15,7 @@ import io.scrimplb.app.certificates.CertificateFileWatcher;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.condition.MemberConditions;
 import io.scrimplb.app.config.LoadedConfig;
+import io.scrimplb.app.config.ParentsConfig;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.console.ConsoleFiles;
@@ -91,7 +91,7 @@ public final class LoadBalancer implements RunningRole {
     private final FleetMonitor fleet;
     private final LoadBalancerDoctor doctor = new LoadBalancerDoctor(cluster);
     private final @Nullable Parents parents;
- private @Nullable AdminServer admin;
+    private @Nullable AdminServer admin;
     private volatile Optional<AcmeService> acme = Optional.empty();
     private volatile boolean released;
 
@@ -119,10 +119,13 @@ public final class LoadBalancer implements RunningRole {
                 Clock.systemUTC(),
                 certificates.material());
         ParentsConfig above = loaded.config().loadBalancer().parents().orElse(null);
- this.parents = above == null ? null : new Parents(above, proxy, registry, certificates.material().fallback(), savedBackends.directory());
- this.control = new ControlLoop(
+        this.parents = above == null
+                ? null
+                : new Parents(above, proxy, registry, certificates.material().fallback(), savedBackends.directory());
+        this.control = new ControlLoop(
                 registry,
-                new ControlResults(proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents),
+                new ControlResults(
+                        proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents),
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         String mark = ClusterSetup.mark(loaded.config().cluster());
@@ -209,7 +212,9 @@ public final class LoadBalancer implements RunningRole {
         List<SavedBackend> saved = savedBackends.open();
         List<LeasedApplication> leased = leases.open();
         rollouts.open(joined);
- if (parents != null) { parents.join(joined, listen.address()); }
+        if (parents != null) {
+            parents.join(joined, listen.address());
+        }
         if (own.isEmpty() && saved.isEmpty() && leased.isEmpty()) {
             // Clients wait for the first answers of the backends instead of getting 503.
             proxy.letWait();
@@ -256,7 +261,7 @@ public final class LoadBalancer implements RunningRole {
     private AdminStatus adminStatus() {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
         problems.addAll(fleet.problems());
- problems.addAll(parents == null ? List.of() : parents.problems());
+        problems.addAll(parents == null ? List.of() : parents.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
     }
 
@@ -319,8 +324,10 @@ public final class LoadBalancer implements RunningRole {
     /** Returns whether it was the only load balancer. */
     private boolean leaveCluster() {
         readiness.draining();
- if (parents != null) { parents.leave(); }
- // Before leaving the cluster, so that other load balancers take over the orders.
+        if (parents != null) {
+            parents.leave();
+        }
+        // Before leaving the cluster, so that other load balancers take over the orders.
         acme.ifPresent(AcmeService::close);
         // Before leaving the cluster, so that the proxy keeps its routes for requests in flight.
         control.close();
@@ -346,8 +353,10 @@ public final class LoadBalancer implements RunningRole {
         config.close();
         acme.ifPresent(AcmeService::close);
         control.close();
- if (parents != null) { parents.close(); }
- cluster.close();
+        if (parents != null) {
+            parents.close();
+        }
+        cluster.close();
         AdminServer server = admin;
         if (server != null) {
             server.close();

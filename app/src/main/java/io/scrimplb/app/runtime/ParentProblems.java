@@ -33,7 +33,10 @@ final class ParentProblems {
     private Optional<Problem> missing = Optional.of(noParent());
 
     private static Problem noParent() {
-        return new Problem(OBJECT, "no parent is found yet: check load-balancer-config.parents, and that a parent runs", Instant.now());
+        return new Problem(
+                OBJECT,
+                "no parent is found yet: check load-balancer-config.parents, and that a parent runs",
+                Instant.now());
     }
 
     synchronized void viewChanged(ClusterView view) {
@@ -71,8 +74,11 @@ final class ParentProblems {
     synchronized List<Problem> list() {
         List<Problem> all = new ArrayList<>(leftOut.values());
         missing.ifPresent(all::add);
-        trouble.filter(known -> known.since().plus(TROUBLE_SHOWN).isAfter(Instant.now())).ifPresent(all::add);
-        refusals.problems().forEach(refused -> all.add(new Problem(OBJECT, refused.object() + ": " + refused.message(), refused.since())));
+        trouble.filter(known -> known.since().plus(TROUBLE_SHOWN).isAfter(Instant.now()))
+                .ifPresent(all::add);
+        refusals.problems()
+                .forEach(refused ->
+                        all.add(new Problem(OBJECT, refused.object() + ": " + refused.message(), refused.since())));
         return all;
     }
 }

@@ -86,17 +86,17 @@ final class Parents implements AutoCloseable {
     private volatile @Nullable ParentPorts ports;
 
     private volatile ProxySpec inForce = ProxySpec.empty();
- private volatile Served served = new Served(List.of(), Map.of());
+    private volatile Served served = new Served(List.of(), Map.of());
     private volatile @Nullable SeedProvider seeds;
     private volatile @Nullable Membership membership;
 
     /** Guards the addresses. Not this, because a thread of the membership must not wait for the disk. */
- private final Object admission = new Object();
+    private final Object admission = new Object();
 
- private ParentAddresses addresses = new ParentAddresses(Set.of());
- private volatile Set<InetAddress> admitted = Set.of();
+    private ParentAddresses addresses = new ParentAddresses(Set.of());
+    private volatile Set<InetAddress> admitted = Set.of();
 
- // Guarded by this.
+    // Guarded by this.
     private SavedBranch saved = SavedBranch.NOTHING;
     private @Nullable Inputs announced;
     private Announcement current = Announcement.NONE;
@@ -105,10 +105,16 @@ final class Parents implements AutoCloseable {
     private record Served(List<ServedApplication> applications, Map<ParentPorts.Key, Integer> ports) {}
 
     /** All that an announcement depends on. */
-    private record Inputs(Member self, Served served, Map<BranchAnnouncement.EndpointName, BranchAnnouncement.Fitness> unfit) {}
+    private record Inputs(
+            Member self, Served served, Map<BranchAnnouncement.EndpointName, BranchAnnouncement.Fitness> unfit) {}
 
     /** @param registry is used only in calls from the control thread */
-    Parents(ParentsConfig config, ProxyServer proxy, Registry registry, Supplier<CertificateSpec> fallback, StateDirectory state) {
+    Parents(
+            ParentsConfig config,
+            ProxyServer proxy,
+            Registry registry,
+            Supplier<CertificateSpec> fallback,
+            StateDirectory state) {
         this.config = config;
         this.proxy = proxy;
         this.registry = registry;
@@ -126,14 +132,16 @@ final class Parents implements AutoCloseable {
         SavedBranch before = read();
         ports = new ParentPorts(config.ports(), config.cluster().bindAddress().orElse(listenAddress), before.ports());
         synchronized (this) {
-            saved = before; }
- synchronized (admission) {
+            saved = before;
+        }
+        synchronized (admission) {
             addresses = new ParentAddresses(before.parents());
             admit(before.parents());
         }
         SeedProvider provider = new LocalhostSeeds(ClusterSetup.seedProvider(config.seedSource()));
         seeds = provider;
-        ClusterAddress place = ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.BACKEND);
+        ClusterAddress place =
+                ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.BACKEND);
         Membership joined = ClusterSetup.join(config.cluster(), Role.BACKEND, place, provider, new Events());
         membership = joined;
         lookLater(own, joined);
@@ -149,12 +157,15 @@ final class Parents implements AutoCloseable {
             found = proxy.apply(table.extend(spec, applications, fallback, Instant.now()));
         } while (table.giveUpBusy(found, Instant.now()) && ++tries < BIND_TRIES);
         inForce = spec;
- served = new Served(applications, table.ports());
+        served = new Served(applications, table.ports());
         return found;
     }
 
     /** Takes changes that leave the spec as it is, such as another path. On the control thread. */
-    void follow() { if (!registry.served().equals(served.applications())) { apply(inForce); }
+    void follow() {
+        if (!registry.served().equals(served.applications())) {
+            apply(inForce);
+        }
     }
 
     private void lookLater(Membership own, Membership parents) {
@@ -168,7 +179,8 @@ final class Parents implements AutoCloseable {
             lookLater(own, parents);
         };
         try {
-            Future<?> unused = thread.schedule(look, LOOK_MILLIS + ThreadLocalRandom.current().nextInt(LOOK_MILLIS), TimeUnit.MILLISECONDS);
+            Future<?> unused = thread.schedule(
+                    look, LOOK_MILLIS + ThreadLocalRandom.current().nextInt(LOOK_MILLIS), TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException closed) {
             log.trace("the load balancer stops");
         }
@@ -180,36 +192,48 @@ final class Parents implements AutoCloseable {
         }
         // Before the announcement, so that its first request is let in.
         see(parents.view());
-        Inputs inputs = new Inputs(self, served, BranchAnnouncement.unfit(proxy.traffic().conditions()));
+        Inputs inputs = new Inputs(
+                self, served, BranchAnnouncement.unfit(proxy.traffic().conditions()));
         save(new SavedBranch(admitted, inputs.served().ports()));
         if (inputs.equals(announced)) {
             return;
         }
-        BranchAnnouncement next = BranchAnnouncement.of(self, inputs.served().applications(), inputs.served().ports(), inputs.unfit());
+        BranchAnnouncement next = BranchAnnouncement.of(
+                self, inputs.served().applications(), inputs.served().ports(), inputs.unfit());
         problems.leftOut(next.problems());
         if (announced == null || !next.applications().equals(current.applications())) {
-            String address = config.cluster().advertiseAddress().map(InetAddress::getHostAddress).orElse(null);
+            String address = config.cluster()
+                    .advertiseAddress()
+                    .map(InetAddress::getHostAddress)
+                    .orElse(null);
             current = new Announcement(current.revision() + 1, address, next.applications());
             parents.announce(current);
         }
         announced = inputs;
     }
 
-    private void see(ClusterView view) { synchronized (admission) {
-        addresses.see(view, Instant.now());
-        Set<InetAddress> next = addresses.addresses();
-        if (!next.equals(admitted)) {
-            admit(next); } }
+    private void see(ClusterView view) {
+        synchronized (admission) {
+            addresses.see(view, Instant.now());
+            Set<InetAddress> next = addresses.addresses();
+            if (!next.equals(admitted)) {
+                admit(next);
+            }
+        }
     }
 
     private void admit(Set<InetAddress> parents) {
         admitted = parents;
-        proxy.admitParents(TrustedNetworks.parse(Stream.concat(parents.stream().map(InetAddress::getHostAddress), config.sourceAddresses().stream().map(AddressRange::toString)).toList()));
+        proxy.admitParents(TrustedNetworks.parse(Stream.concat(
+                        parents.stream().map(InetAddress::getHostAddress),
+                        config.sourceAddresses().stream().map(AddressRange::toString))
+                .toList()));
     }
 
     /** Identifies the parents, without a secret. */
     private String mark() {
-        return ClusterSetup.mark(config.cluster()) + " " + config.seedSource().provider() + " " + config.seedSource().providerConfig().toString().hashCode() % 1_000;
+        return ClusterSetup.mark(config.cluster()) + " " + config.seedSource().provider() + " "
+                + config.seedSource().providerConfig().toString().hashCode() % 1_000;
     }
 
     private SavedBranch read() {
@@ -246,12 +270,14 @@ final class Parents implements AutoCloseable {
         }
         synchronized (this) {
             ended = true;
-            joined.announce(new Announcement(current.revision() + 1, current.advertiseAddress(), current.applications(), true));
+            joined.announce(
+                    new Announcement(current.revision() + 1, current.advertiseAddress(), current.applications(), true));
         }
         new ConditionReports(condition -> {
-            drains.asked(condition.drain());
-            joined.condition(condition);
-        }).leave();
+                    drains.asked(condition.drain());
+                    joined.condition(condition);
+                })
+                .leave();
         try {
             drains.awaitLeave(GOODBYE);
         } catch (InterruptedException e) {

@@ -41,7 +41,9 @@ class BranchAnnouncementTest {
         leaf.tell(middle);
         middle.tell(top);
 
-        assertThat(top.upstream("shop").endpoints()).extracting(EndpointSpec::weight).containsExactly(25, 1000);
+        assertThat(top.upstream("shop").endpoints())
+                .extracting(EndpointSpec::weight)
+                .containsExactly(25, 1000);
         assertThat(top.upstream("shop").endpoints().get(1).child()).contains(new ChildSpec(40, 2, true));
         assertThat(top.cluster.problems()).isEmpty();
     }
@@ -50,9 +52,13 @@ class BranchAnnouncementTest {
     void onlyFitEndpointsCountAndAnApplicationIsReadyWhileThereIsOne() {
         leaf.cluster.backend("a", SHOP).backend("b", SHOP);
 
-        mark(0, BranchAnnouncement.Fitness.UNFIT);
+        mark(0, BranchAnnouncement.Fitness.STOPPED);
         assertThat(top.upstream("shop").endpoints().get(0).child()).contains(new ChildSpec(1, 1, true));
-        mark(1, BranchAnnouncement.Fitness.UNFIT);
+        mark(1, BranchAnnouncement.Fitness.DOUBTED);
+        assertThat(top.upstream("shop").endpoints().get(0))
+                .as("a doubt must not open a gate")
+                .matches(one -> one.suspected() && one.child().orElseThrow().ready());
+        mark(1, BranchAnnouncement.Fitness.STOPPED);
         assertThat(top.upstream("shop").endpoints().get(0).child()).contains(new ChildSpec(2, 1, false));
         mark(0, BranchAnnouncement.Fitness.OUT_OF_SERVICE);
         mark(1, BranchAnnouncement.Fitness.OUT_OF_SERVICE);
@@ -61,7 +67,9 @@ class BranchAnnouncementTest {
 
     private void mark(int index, BranchAnnouncement.Fitness fitness) {
         EndpointSpec endpoint = leaf.upstream("shop").endpoints().get(index);
-        leaf.unfit.put(new BranchAnnouncement.EndpointName("shop", endpoint.member(), Endpoint.label(endpoint.address())), fitness);
+        leaf.unfit.put(
+                new BranchAnnouncement.EndpointName("shop", endpoint.member(), Endpoint.label(endpoint.address())),
+                fitness);
         leaf.tell(top);
     }
 
@@ -79,10 +87,13 @@ class BranchAnnouncementTest {
 
     @Test
     void filtersStayAtTheChildAndDoNotUnprotectTheParentsOwnEndpoints() {
-        Application guarded = SimulatedLevel.application("shop", null, "{\"filters\":[{\"allow\":[\"10.0.0.0/8\"]}],\"rate-limit\":{\"requests\":5}}");
+        Application guarded = SimulatedLevel.application(
+                "shop", null, "{\"filters\":[{\"allow\":[\"10.0.0.0/8\"]}],\"rate-limit\":{\"requests\":5}}");
         leaf.cluster.backend("host", guarded);
         leaf.tell(top);
-        assertThat(top.upstream("shop").filters()).hasOnlyElementsOfType(RateLimitSpec.class).hasSize(1);
+        assertThat(top.upstream("shop").filters())
+                .hasOnlyElementsOfType(RateLimitSpec.class)
+                .hasSize(1);
 
         top.cluster.backend("direct", guarded);
         assertThat(top.upstream("shop").filters()).hasAtLeastOneElementOfType(AllowSpec.class);
@@ -99,7 +110,10 @@ class BranchAnnouncementTest {
 
         assertThat(leaf.cluster.endpoints("shop")).containsExactly("host");
         assertThat(top.cluster.endpoints("shop")).containsExactly("middle");
-        assertThat(leaf.cluster.problems()).singleElement().asString().matches(".* would make a loop \\(leaf-.* > middle-.* > top-.* > here\\).*");
+        assertThat(leaf.cluster.problems())
+                .singleElement()
+                .asString()
+                .matches(".* would make a loop \\(leaf-.* > middle-.* > top-.* > here\\).*");
     }
 
     @Test
@@ -120,14 +134,19 @@ class BranchAnnouncementTest {
         Claims token = new Claims(List.of("evil.test"), List.of(PortRange.of(TestCluster.DEFAULT_PORT)));
         leaf.cluster.limited("tenant", token, TestCluster.http("shop", "evil.test", "shop.example.com"));
 
-        assertThat(leaf.announcement().applications()).singleElement().satisfies(one -> assertThat(one.domains()).containsExactly("evil.test"));
+        assertThat(leaf.announcement().applications())
+                .singleElement()
+                .satisfies(one -> assertThat(one.domains()).containsExactly("evil.test"));
         assertThat(leaf.spec().routes()).extracting(RouteSpec::host).containsOnly("evil.test");
     }
 
     @Test
     void routesThatAreNotServedAreNotAnnounced() {
-        leaf.cluster.backend("a", TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/a"), "a.test", "c.test"));
-        leaf.cluster.backend("b", TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/b"), "b.test"));
+        leaf.cluster.backend(
+                "a",
+                TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/a"), "a.test", "c.test"));
+        leaf.cluster.backend(
+                "b", TestCluster.application("shop", ApplicationProtocol.HTTP, null, List.of("/b"), "b.test"));
         leaf.tell(top);
 
         assertThat(top.cluster.routes()).containsExactly("8080 a.test /a shop", "8080 c.test /a shop");
@@ -136,11 +155,16 @@ class BranchAnnouncementTest {
 
     @Test
     void bothSidesLimitTheVersions() {
-        IntStream.range(0, 12).forEach(i -> leaf.cluster.backend("host" + i, SimulatedLevel.application("shop", "1.0." + i, null)));
+        IntStream.range(0, 12)
+                .forEach(i -> leaf.cluster.backend("host" + i, SimulatedLevel.application("shop", "1.0." + i, null)));
         assertThat(leaf.announcement().applications()).hasSize(Branch.MAX_VERSIONS);
         assertThat(leaf.announcement().problems()).singleElement().asString().contains("more than 8 versions");
 
-        top.cluster.backend("liar", IntStream.range(0, 12).mapToObj(i -> claimed(i, new Branch(List.of("x"), 1, 1, true))).toArray(Application[]::new));
+        top.cluster.backend(
+                "liar",
+                IntStream.range(0, 12)
+                        .mapToObj(i -> claimed(i, new Branch(List.of("x"), 1, 1, Branch.State.FIT)))
+                        .toArray(Application[]::new));
         assertThat(top.cluster.endpoints("shop")).hasSize(Branch.MAX_VERSIONS);
         assertThat(top.cluster.problems()).singleElement().asString().contains("more than 8 versions");
     }
@@ -149,18 +173,31 @@ class BranchAnnouncementTest {
     void aBranchOutOfRangeIsRefusedOnTheWire() {
         WireCodec codec = new WireCodec();
         for (Branch bad : List.of(
-                new Branch(List.of(), 1, 1, true),
-                new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, true),
-                new Branch(List.of("two\nlines"), 1, 1, true),
-                new Branch(List.of("x"), 0, 1, true),
-                new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, true),
-                new Branch(List.of("x"), 1, Integer.MAX_VALUE, true))) {
+                new Branch(List.of(), 1, 1, Branch.State.FIT),
+                new Branch(Collections.nCopies(Branch.MAX_LEVELS + 1, "x"), 1, 1, Branch.State.FIT),
+                new Branch(List.of("two\nlines"), 1, 1, Branch.State.FIT),
+                new Branch(List.of("x"), 0, 1, Branch.State.FIT),
+                new Branch(List.of("x"), Branch.MAX_ENDPOINTS + 1, 1, Branch.State.FIT),
+                new Branch(List.of("x"), 1, Integer.MAX_VALUE, Branch.State.FIT))) {
             byte[] bytes = codec.encode(new WireMessage.Announce(new Announcement(1, null, List.of(claimed(0, bad)))));
-            assertThat(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).problems()).as("%s", bad).hasSize(1);
+            assertThat(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).problems())
+                    .as("%s", bad)
+                    .hasSize(1);
         }
     }
 
     private static Application claimed(int patch, Branch branch) {
-        return new Application("shop", List.of("shop.test"), List.of("/"), null, 3000 + patch, ApplicationProtocol.HTTP, "1.0." + patch, 1, null, ApplicationOptions.NONE, branch);
+        return new Application(
+                "shop",
+                List.of("shop.test"),
+                List.of("/"),
+                null,
+                3000 + patch,
+                ApplicationProtocol.HTTP,
+                "1.0." + patch,
+                1,
+                null,
+                ApplicationOptions.NONE,
+                branch);
     }
 }

@@ -25,12 +25,23 @@ class ParentPortsTest {
     private final TestCluster cluster = new TestCluster().backend("host");
 
     private ProxySpec serve(ParentPorts ports, String... names) {
-        cluster.announce("host", Stream.of(names).map(name -> TestCluster.http(name, name + ".test")).toArray(Application[]::new));
-        return ports.extend(cluster.registry.spec(), cluster.registry.served(), TestCluster.NO_CERTIFICATES.fallback(), cluster.clock.instant());
+        cluster.announce(
+                "host",
+                Stream.of(names)
+                        .map(name -> TestCluster.http(name, name + ".test"))
+                        .toArray(Application[]::new));
+        return ports.extend(
+                cluster.registry.spec(),
+                cluster.registry.served(),
+                TestCluster.NO_CERTIFICATES.fallback(),
+                cluster.clock.instant());
     }
 
     private static List<Integer> open(ProxySpec spec) {
-        return spec.listeners().stream().filter(one -> one.forParents().isPresent()).map(one -> one.address().getPort()).toList();
+        return spec.listeners().stream()
+                .filter(one -> one.forParents().isPresent())
+                .map(one -> one.address().getPort())
+                .toList();
     }
 
     @Test
@@ -41,7 +52,11 @@ class ParentPortsTest {
         assertThat(open(serve(ports, "b"))).containsExactly(20_000);
         cluster.pass(ParentPorts.LINGER);
         assertThat(open(serve(ports, "b"))).isEmpty();
-        assertThat(BranchAnnouncement.of(cluster.member("lb"), cluster.registry.served(), ports.ports(), Map.of()).problems()).singleElement().asString().contains("no free port");
+        assertThat(BranchAnnouncement.of(cluster.member("lb"), cluster.registry.served(), ports.ports(), Map.of())
+                        .problems())
+                .singleElement()
+                .asString()
+                .contains("no free port");
         cluster.pass(ParentPorts.KEEP);
         serve(ports, "b");
         assertThat(ports.ports()).containsOnlyKeys(new ParentPorts.Key("b", ""));
@@ -52,7 +67,9 @@ class ParentPortsTest {
         ParentPorts ports = new ParentPorts(new PortRange(20_000, 20_001), HERE, Map.of());
         int first = open(serve(ports, "a")).get(0);
 
-        assertThat(ports.giveUpBusy(List.of(new SpecProblem("listener parents-" + first, "in use", true)), cluster.clock.instant())).isTrue();
+        assertThat(ports.giveUpBusy(
+                        List.of(new SpecProblem("listener parents-" + first, "in use", true)), cluster.clock.instant()))
+                .isTrue();
         assertThat(open(serve(ports, "a"))).hasSize(1).doesNotContain(first);
     }
 
@@ -60,18 +77,25 @@ class ParentPortsTest {
     void membersCannotOpenPortsWithoutEnd() {
         ParentPorts ports = new ParentPorts(new PortRange(20_000, 29_999), HERE, Map.of());
         for (String round : List.of("a", "b")) {
-            serve(ports, IntStream.range(0, ParentPorts.MAX_PORTS + 10).mapToObj(i -> round + i).toArray(String[]::new));
+            serve(
+                    ports,
+                    IntStream.range(0, ParentPorts.MAX_PORTS + 10)
+                            .mapToObj(i -> round + i)
+                            .toArray(String[]::new));
         }
         assertThat(ports.ports()).hasSize(ParentPorts.MAX_PORTS + ParentPorts.MAX_KEPT);
     }
 
     @Test
     void portsSurviveARestartAndSoDoTheSameParents() {
-        SavedBranch saved = new SavedBranch(Set.of(HERE), Map.of(new ParentPorts.Key("a", ""), 20_007, new ParentPorts.Key("b", "two words"), 20_008));
+        SavedBranch saved = new SavedBranch(
+                Set.of(HERE),
+                Map.of(new ParentPorts.Key("a", ""), 20_007, new ParentPorts.Key("b", "two words"), 20_008));
 
         assertThat(SavedBranch.parse(saved.text("up"), "up")).isEqualTo(saved);
         assertThat(SavedBranch.parse(saved.text("up"), "other").parents()).isEmpty();
-        assertThat(open(serve(new ParentPorts(new PortRange(20_000, 29_999), HERE, saved.ports()), "a"))).containsExactly(20_007);
+        assertThat(open(serve(new ParentPorts(new PortRange(20_000, 29_999), HERE, saved.ports()), "a")))
+                .containsExactly(20_007);
     }
 
     @Test
@@ -85,7 +109,9 @@ class ParentPortsTest {
 
         Instant later = Instant.EPOCH.plus(ParentAddresses.KEEP).plusSeconds(1);
         addresses.see(cluster.currentView(), later);
-        addresses.see(new ClusterView(cluster.member("host"), List.of(cluster.member("host")), Set.of()), later.plusSeconds(86_400));
+        addresses.see(
+                new ClusterView(cluster.member("host"), List.of(cluster.member("host")), Set.of()),
+                later.plusSeconds(86_400));
         assertThat(addresses.addresses()).containsOnly(address("lb"));
     }
 

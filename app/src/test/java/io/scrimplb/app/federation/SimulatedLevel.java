@@ -32,7 +32,8 @@ final class SimulatedLevel {
 
     private final String name;
     private final Member self;
-    private final ParentPorts ports = new ParentPorts(new PortRange(20_000, 29_999), InetAddress.getLoopbackAddress(), Map.of());
+    private final ParentPorts ports =
+            new ParentPorts(new PortRange(20_000, 29_999), InetAddress.getLoopbackAddress(), Map.of());
     private final Map<SimulatedLevel, List<Application>> told = new HashMap<>();
     private long revision;
 
@@ -50,7 +51,11 @@ final class SimulatedLevel {
 
     /** The spec with the ports for parents. */
     ProxySpec spec() {
-        return ports.extend(cluster.registry.spec(), cluster.registry.served(), TestCluster.NO_CERTIFICATES.fallback(), cluster.clock.instant());
+        return ports.extend(
+                cluster.registry.spec(),
+                cluster.registry.served(),
+                TestCluster.NO_CERTIFICATES.fallback(),
+                cluster.clock.instant());
     }
 
     BranchAnnouncement announcement() {
@@ -69,7 +74,8 @@ final class SimulatedLevel {
             parent.cluster.joinBackends(name);
         }
         OwnAnnouncement own = new OwnAnnouncement(CODEC, !rights.unlimited());
-        assertThat(own.announce(new Announcement(++revision, null, next)).problems()).isEmpty();
+        assertThat(own.announce(new Announcement(++revision, null, next)).problems())
+                .isEmpty();
         byte[] bytes = CODEC.encode(new WireMessage.Announce(own.current()));
         DecodedMessage.Understood read = (DecodedMessage.Understood) CODEC.decode(bytes, 0, bytes.length);
         assertThat(read.problems()).isEmpty();
@@ -84,10 +90,23 @@ final class SimulatedLevel {
     }
 
     UpstreamSpec upstream(String application) {
-        return cluster.registry.spec().upstreams().stream().filter(one -> one.name().equals(application)).findFirst().orElseThrow();
+        return cluster.registry.spec().upstreams().stream()
+                .filter(one -> one.name().equals(application))
+                .findFirst()
+                .orElseThrow();
     }
 
     static Application application(String name, @Nullable String version, @Nullable String settings) {
-        return new Application(name, List.of(name + ".example.com"), List.of("/"), null, 3000, ApplicationProtocol.HTTP, version, 100, null, new ApplicationOptions(null, null, null, settings));
+        return new Application(
+                name,
+                List.of(name + ".example.com"),
+                List.of("/"),
+                null,
+                3000,
+                ApplicationProtocol.HTTP,
+                version,
+                100,
+                null,
+                new ApplicationOptions(null, null, null, settings));
     }
 }

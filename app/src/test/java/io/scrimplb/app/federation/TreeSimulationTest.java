@@ -19,10 +19,13 @@ class TreeSimulationTest {
     private static final int APPLICATIONS = 60;
     private static final int APPLICATIONS_PER_RACK = 30;
     private static final int APPLICATIONS_PER_HOST = 3;
-    private static final Claims TOKEN = new Claims(List.of("*.example.com"), List.of(PortRange.of(TestCluster.DEFAULT_PORT)));
+    private static final Claims TOKEN =
+            new Claims(List.of("*.example.com"), List.of(PortRange.of(TestCluster.DEFAULT_PORT)));
 
     private final List<SimulatedLevel> tops = List.of(new SimulatedLevel("public1"), new SimulatedLevel("public2"));
-    private final List<SimulatedLevel> racks = IntStream.range(0, RACKS).mapToObj(i -> new SimulatedLevel("rack" + i)).toList();
+    private final List<SimulatedLevel> racks = IntStream.range(0, RACKS)
+            .mapToObj(i -> new SimulatedLevel("rack" + i))
+            .toList();
 
     @Test
     void eachLevelPaysOnlyForTheOneBelowIt() {
@@ -42,8 +45,14 @@ class TreeSimulationTest {
         assertThat(endpoints(tops.get(1))).isEqualTo(endpoints(top));
         long bytes = top.receivedBytes / RACKS;
         assertThat(bytes).isLessThan(10_000);
-        figure("a rack", HOSTS_PER_RACK + " backends, " + endpoints(rack).size() + " endpoints, an announcement of " + bytes + " bytes");
-        figure("a public load balancer", RACKS + " children, " + endpoints(top).size() + " endpoints for " + behind(top) + ", " + top.receivedBytes + " bytes");
+        figure(
+                "a rack",
+                HOSTS_PER_RACK + " backends, " + endpoints(rack).size() + " endpoints, an announcement of " + bytes
+                        + " bytes");
+        figure(
+                "a public load balancer",
+                RACKS + " children, " + endpoints(top).size() + " endpoints for " + behind(top) + ", "
+                        + top.receivedBytes + " bytes");
 
         long start = System.nanoTime();
         rack.cluster.leave("host7");
@@ -57,7 +66,9 @@ class TreeSimulationTest {
         rack.cluster.leave("host8");
         rack.cluster.backend("replacement", applications(0, 8));
         tellAll();
-        assertThat(top.received).as("none for a host that is replaced between two looks").isEqualTo(RACKS + 1);
+        assertThat(top.received)
+                .as("none for a host that is replaced between two looks")
+                .isEqualTo(RACKS + 1);
     }
 
     private void tellAll() {
@@ -72,11 +83,15 @@ class TreeSimulationTest {
     }
 
     private static List<EndpointSpec> endpoints(SimulatedLevel level) {
-        return level.cluster.registry.spec().upstreams().stream().flatMap(one -> one.endpoints().stream()).toList();
+        return level.cluster.registry.spec().upstreams().stream()
+                .flatMap(one -> one.endpoints().stream())
+                .toList();
     }
 
     private static int behind(SimulatedLevel level) {
-        return endpoints(level).stream().mapToInt(one -> one.child().orElseThrow().endpoints()).sum();
+        return endpoints(level).stream()
+                .mapToInt(one -> one.child().orElseThrow().endpoints())
+                .sum();
     }
 
     private static void figure(String name, String value) {

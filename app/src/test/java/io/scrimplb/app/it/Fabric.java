@@ -121,22 +121,22 @@ final class Fabric implements AutoCloseable {
     }
 
     /**
- * Moves hosts to a second switch. Only a program that copies frames between the devices {@code near} and {@code far} of the host
- * {@code sw} connects it with the first one.
- */
- void secondSwitch(String... hosts) throws IOException, InterruptedException {
- ip("-n", name("sw"), "link", "add", "br1", "type", "bridge");
- ip("-n", name("sw"), "link", "set", "br1", "up");
- for (String tap : List.of("near", "far")) {
- ip("-n", name("sw"), "tuntap", "add", tap, "mode", "tap");
- ip("-n", name("sw"), "link", "set", tap, "master", tap.equals("near") ? "br0" : "br1", "up");
- }
- for (String host : hosts) {
- ip("-n", name("sw"), "link", "set", host, "master", "br1");
- }
- }
+     * Moves hosts to a second switch. Only a program that copies frames between the devices {@code near} and {@code far} of the host
+     * {@code sw} connects it with the first one.
+     */
+    void secondSwitch(String... hosts) throws IOException, InterruptedException {
+        ip("-n", name("sw"), "link", "add", "br1", "type", "bridge");
+        ip("-n", name("sw"), "link", "set", "br1", "up");
+        for (String tap : List.of("near", "far")) {
+            ip("-n", name("sw"), "tuntap", "add", tap, "mode", "tap");
+            ip("-n", name("sw"), "link", "set", tap, "master", tap.equals("near") ? "br0" : "br1", "up");
+        }
+        for (String host : hosts) {
+            ip("-n", name("sw"), "link", "set", host, "master", "br1");
+        }
+    }
 
- /** From now on other hosts get no answer from a port of this one, as behind a firewall that drops their packets. */
+    /** From now on other hosts get no answer from a port of this one, as behind a firewall that drops their packets. */
     void block(String host, int port) throws IOException, InterruptedException {
         ip("-n", name(host), "rule", "add", "priority", "100", "ipproto", "tcp", "sport", "" + port, "blackhole");
     }

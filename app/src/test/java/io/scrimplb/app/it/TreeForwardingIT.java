@@ -55,11 +55,15 @@ class TreeForwardingIT {
         below(Ports.any());
         assertThat(first("POST", other).body()).as("its endpoint refuses").isEqualTo("other");
         below(resetting.port());
-        assertThat(first("GET", other).body()).as("its only endpoint does not answer").isEqualTo("other");
+        assertThat(first("GET", other).body())
+                .as("its only endpoint does not answer")
+                .isEqualTo("other");
 
         long served = other.requests();
         HttpClientConnection.Reply notRepeated = first("POST", other);
-        assertThat(notRepeated.status()).as("the same with a request that must not be repeated").isEqualTo(502);
+        assertThat(notRepeated.status())
+                .as("the same with a request that must not be repeated")
+                .isEqualTo(502);
         assertThat(notRepeated.headers()).doesNotContainKey("scrimp-declined");
         below(resetting.port(), resettingToo.port());
         assertThat(first("GET", other).status()).as("the child has repeated it").isEqualTo(502);
@@ -69,7 +73,10 @@ class TreeForwardingIT {
     @Test
     void anApplicationCannotMakeTheParentRepeatARequest() throws Exception {
         TestEndpoint other = rig.closing(TestEndpoint.named("other"));
-        below(rig.closing(TestEndpoint.of((request, in, out) -> out.write("HTTP/1.1 503 No\r\nScrimp-Declined: untouched\r\nContent-Length: 0\r\n\r\n".getBytes(StandardCharsets.US_ASCII)))).port());
+        below(rig.closing(TestEndpoint.of((request, in, out) ->
+                        out.write("HTTP/1.1 503 No\r\nScrimp-Declined: untouched\r\nContent-Length: 0\r\n\r\n"
+                                .getBytes(StandardCharsets.US_ASCII))))
+                .port());
 
         assertThat(first("POST", other).status()).isEqualTo(503);
         assertThat(other.requests()).isZero();
@@ -102,33 +109,48 @@ class TreeForwardingIT {
     }
 
     @Test
- void anotherEndpointGetsWhatAChildHasNoRoomFor() throws Exception {
- CountDownLatch release = new CountDownLatch(1);
- rig.closing(release::countDown);
- TestEndpoint near = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
- TestEndpoint far = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
- below(near.port());
- above(new QueueSpec(2, 10, PATIENT.maxWait()), toChild(2), new EndpointSpec("far", new InetSocketAddress(HERE, far.port()), 1, false));
- for (int i = 0; i < 6; i++) {
- rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/");
- }
+    void anotherEndpointGetsWhatAChildHasNoRoomFor() throws Exception {
+        CountDownLatch release = new CountDownLatch(1);
+        rig.closing(release::countDown);
+        TestEndpoint near = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
+        TestEndpoint far = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
+        below(near.port());
+        above(
+                new QueueSpec(2, 10, PATIENT.maxWait()),
+                toChild(2),
+                new EndpointSpec("far", new InetSocketAddress(HERE, far.port()), 1, false));
+        for (int i = 0; i < 6; i++) {
+            rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/");
+        }
 
- Waiting.until("both are full", () -> near.requests() == 4 && far.requests() == 2);
- }
+        Waiting.until("both are full", () -> near.requests() == 4 && far.requests() == 2);
+    }
 
- private int waiting() {
+    private int waiting() {
         return parent.traffic().conditions().iterator().next().waiting();
     }
 
     /** Sends a request that goes to the child first, because the other endpoint is about to leave. */
     private HttpClientConnection.Reply first(String method, TestEndpoint other) throws IOException {
         parent.apply(ProxySpec.empty());
-        above(PATIENT, toChild(1), new EndpointSpec("other", new InetSocketAddress(HERE, other.port()), 1, false, true, AdminState.ENABLED, ""));
+        above(
+                PATIENT,
+                toChild(1),
+                new EndpointSpec(
+                        "other", new InetSocketAddress(HERE, other.port()), 1, false, true, AdminState.ENABLED, ""));
         return TreeIT.request(new InetSocketAddress(HERE, port(parent)), method, "shop.test", "");
     }
 
     private EndpointSpec toChild(int endpoints) {
-        return new EndpointSpec("child", new InetSocketAddress(HERE, port(child)), 1, false, false, AdminState.ENABLED, "", Optional.of(new ChildSpec(endpoints, 1, true)));
+        return new EndpointSpec(
+                "child",
+                new InetSocketAddress(HERE, port(child)),
+                1,
+                false,
+                false,
+                AdminState.ENABLED,
+                "",
+                Optional.of(new ChildSpec(endpoints, 1, true)));
     }
 
     private void above(QueueSpec queue, EndpointSpec... endpoints) {
@@ -137,15 +159,27 @@ class TreeForwardingIT {
 
     private void below(int... ports) {
         child.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
-        apply(child, Optional.of(""), PATIENT, IntStream.of(ports).mapToObj(port -> new EndpointSpec("host", new InetSocketAddress(HERE, port), 1, false)).toList());
+        apply(
+                child,
+                Optional.of(""),
+                PATIENT,
+                IntStream.of(ports)
+                        .mapToObj(port -> new EndpointSpec("host", new InetSocketAddress(HERE, port), 1, false))
+                        .toList());
     }
 
-    private static void apply(ProxyServer proxy, Optional<String> forParents, QueueSpec queue, List<EndpointSpec> endpoints) {
-        assertThat(proxy.apply(new ProxySpec(1,
-                List.of(new HttpListenerSpec("web", new InetSocketAddress(HERE, 0), false, OptionalInt.empty(), forParents)),
-                List.of(new RouteSpec("web", "*", "/", "shop")),
-                List.of(new UpstreamSpec("shop", BalancePolicy.ROUND_ROBIN, endpoints).with(queue)),
-                LimitSpec.defaults(), TimeoutSpec.defaults(), List.of()))).isEmpty();
+    private static void apply(
+            ProxyServer proxy, Optional<String> forParents, QueueSpec queue, List<EndpointSpec> endpoints) {
+        assertThat(proxy.apply(new ProxySpec(
+                        1,
+                        List.of(new HttpListenerSpec(
+                                "web", new InetSocketAddress(HERE, 0), false, OptionalInt.empty(), forParents)),
+                        List.of(new RouteSpec("web", "*", "/", "shop")),
+                        List.of(new UpstreamSpec("shop", BalancePolicy.ROUND_ROBIN, endpoints).with(queue)),
+                        LimitSpec.defaults(),
+                        TimeoutSpec.defaults(),
+                        List.of())))
+                .isEmpty();
     }
 
     private static int port(ProxyServer proxy) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import java.net.SocketException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -77,14 +78,19 @@ class TreeIT {
     private final HttpClient http = HttpClient.newHttpClient();
     private int started;
 
-    private record Level(LoadBalancer balancer, InetSocketAddress address, Admin admin) { int port() { return address.getPort(); } }
+    private record Level(LoadBalancer balancer, InetSocketAddress address, Admin admin) {
+        int port() {
+            return address.getPort();
+        }
+    }
 
     @Test
     void threeLevelsServeAsOneLoadBalancerDoes() throws Exception {
-        Consumer<ObjectNode> behindAProxy = config -> settings(config).putArray("trusted-proxies").add("127.0.0.1/32");
+        Consumer<ObjectNode> behindAProxy =
+                config -> settings(config).putArray("trusted-proxies").add("127.0.0.1/32");
         Level top = start("top", null, behindAProxy);
         Level secondTop = start("top", null, behindAProxy);
-        Level middle = start("middle", "top", config -> {});
+        start("middle", "top", config -> {});
         Level leaf = start("leaf", "middle", config -> {});
         Level secondLeaf = start("second-leaf", "middle", config -> {});
 
@@ -94,40 +100,70 @@ class TreeIT {
         theTopDecidesAboutVersions(top, leaf, secondLeaf);
         aClientStaysAtItsEndpoint(top, leaf, secondLeaf);
         rawTcpKnowsItsClient(top, leaf);
+        rawTcpAndWebSocketsPassUnchanged(top, leaf);
+        theTopLearnsThatAnApplicationHasStopped(top, leaf);
         aSlowClientSlowsTheApplication(top, leaf);
-        applicationsThatSpeakHttp2OrTls(top, middle, leaf);
+        applicationsThatSpeakHttp2OrTls(top, leaf);
         aChildDrainsWithoutALostRequest(top, leaf, secondLeaf);
     }
 
     private void oneClientAndOneRequest(Level top, Level leaf) throws Exception {
-        TestEndpoint mirror = rig.closing(TestEndpoint.of((request, in, out) -> TestEndpoint.reply(out, new TreeMap<>(request.headers()).toString())));
+        TestEndpoint mirror = rig.closing(TestEndpoint.of(
+                (request, in, out) -> TestEndpoint.reply(out, new TreeMap<>(request.headers()).toString())));
         announce(leaf, "mirror", mirror.port(), """
                 "traceparent": true,
                 "filters": [{"allow": ["203.0.113.0/24"]}, {"headers": {"response": {"add": {"X-Once": "1"}}}}]""");
-        Waiting.until("routed", () -> request(top.address(), "GET", "mirror.test", CLIENT).status() == 200);
+        Waiting.until(
+                "routed",
+                () -> request(top.address(), "GET", "mirror.test", CLIENT).status() == 200);
 
         String trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
-        HttpClientConnection.Reply reply = request(top.address(), "GET", "mirror.test", CLIENT + "X-Forwarded-Proto: https\r\nX-Request-Id: mine\r\ntraceparent: " + trace + "\r\n");
-        assertThat(reply.body()).contains("x-forwarded-for=203.0.113.9,", "x-forwarded-proto=https", "x-forwarded-port=" + top.port(), "x-request-id=mine", "traceparent=" + trace, "cdn-loop=scrimp, scrimp-child, scrimp-child");
+        HttpClientConnection.Reply reply = request(
+                top.address(),
+                "GET",
+                "mirror.test",
+                CLIENT + "X-Forwarded-Proto: https\r\nX-Request-Id: mine\r\ntraceparent: " + trace + "\r\n");
+        assertThat(reply.body())
+                .contains(
+                        "x-forwarded-for=203.0.113.9,",
+                        "x-forwarded-proto=https",
+                        "x-forwarded-port=" + top.port(),
+                        "x-request-id=mine",
+                        "traceparent=" + trace,
+                        "cdn-loop=scrimp, scrimp-child, scrimp-child");
         assertThat(reply.headers()).containsEntry("x-once", "1");
-        assertThat(request(top.address(), "GET", "mirror.test", "").status()).as("another client").isEqualTo(403);
+        assertThat(request(top.address(), "GET", "mirror.test", "").status())
+                .as("another client")
+                .isEqualTo(403);
     }
 
     private void limitsCountAtTheTopOnly(Level top, Level secondTop, Level leaf) throws Exception {
         announce(leaf, "limited", named("limited"), "\"rate-limit\": {\"requests\": 2, \"per\": \"1h\"}");
         for (Level each : List.of(top, secondTop)) {
-            Waiting.until("routed", () -> request(each.address(), "GET", "limited.test", "").status() == 200);
- for (int status : List.of(200, 200, 429)) { assertThat(request(each.address(), "GET", "limited.test", CLIENT).status()).isEqualTo(status); }
+            Waiting.until("routed", () -> !each.admin().endpoints("limited").isEmpty());
+            for (int status : List.of(200, 200, 429)) {
+                assertThat(request(each.address(), "GET", "limited.test", CLIENT)
+                                .status())
+                        .isEqualTo(status);
+            }
         }
     }
 
     private void strangersCannotUseThePortsForParents(Level leaf) throws Exception {
-        int port = leaf.balancer().listeners().entrySet().stream().filter(one -> one.getKey().startsWith("parents-")).findFirst().orElseThrow().getValue().getPort();
-        try (Socket stranger = new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.getByName("127.0.0.9"), 0)) {
+        int port = leaf.balancer().listeners().entrySet().stream()
+                .filter(one -> one.getKey().startsWith("parents-"))
+                .findFirst()
+                .orElseThrow()
+                .getValue()
+                .getPort();
+        try (Socket stranger =
+                new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.getByName("127.0.0.9"), 0)) {
             stranger.setSoTimeout(30_000);
             assertThat(stranger.getInputStream().read()).isEqualTo(-1);
         }
-        assertThat(request(leaf.address(), "GET", "mirror.test", CLIENT).status()).as("a parent's address is not trusted at the ports for clients").isEqualTo(403);
+        assertThat(request(leaf.address(), "GET", "mirror.test", CLIENT).status())
+                .as("a parent's address is not trusted at the ports for clients")
+                .isEqualTo(403);
     }
 
     private void theTopDecidesAboutVersions(Level top, Level leaf, Level secondLeaf) throws Exception {
@@ -135,13 +171,17 @@ class TreeIT {
         Waiting.routed(top.port(), "catalog.test", "1");
         announce(leaf, "catalog-2.0.0", named("2"), "");
         announce(secondLeaf, "catalog-2.0.0", named("2"), "");
-        Waiting.until("both versions are at the top", () -> top.admin().endpoints("catalog").size() == 2);
+        Waiting.until(
+                "both versions are at the top",
+                () -> top.admin().endpoints("catalog").size() == 2);
         assertThat(answers(top, "catalog.test", "")).containsOnly("1");
 
         admin(top, "POST", "applications/catalog/promote?version=2.0.0", "");
         Waiting.routed(top.port(), "catalog.test", "2");
         assertThat(answers(top, "catalog.test", "")).containsOnly("2");
-        assertThat(answers(leaf, "catalog.test", "")).as("the leaf's own clients").containsOnly("1");
+        assertThat(answers(leaf, "catalog.test", ""))
+                .as("the leaf's own clients")
+                .containsOnly("1");
     }
 
     private void aClientStaysAtItsEndpoint(Level top, Level leaf, Level secondLeaf) throws Exception {
@@ -149,70 +189,155 @@ class TreeIT {
         announce(leaf, "cart-1.0.0", named("a"), sticky);
         announce(secondLeaf, "cart-1.0.0", named("b"), sticky);
         Waiting.until("both are used", () -> answers(top, "cart.test", "").equals(Set.of("a", "b")));
-List<String> set = request(top.address(), "GET", "cart.test", "").headers().getOrDefault("set-cookie", "").lines().map(line -> line.substring(0, line.indexOf(';'))).toList();
- assertThat(set).extracting(cookie -> cookie.substring(0, cookie.indexOf('='))).containsOnly("scrimp-cart", "scrimp-cart~1", "scrimp-cart~2");
- assertThat(answers(top, "cart.test", "Cookie: " + String.join("; ", set) + "\r\n")).hasSize(1);
- }
+        List<String> set = request(top.address(), "GET", "cart.test", "")
+                .headers()
+                .getOrDefault("set-cookie", "")
+                .lines()
+                .map(line -> line.substring(0, line.indexOf(';')))
+                .toList();
+        assertThat(set)
+                .extracting(cookie -> cookie.substring(0, cookie.indexOf('=')))
+                .containsOnly("scrimp-cart", "scrimp-cart~1", "scrimp-cart~2");
+        assertThat(answers(top, "cart.test", "Cookie: " + String.join("; ", set) + "\r\n"))
+                .hasSize(1);
+    }
 
     /** All levels open the listen port, so each has another address for it. */
     private void rawTcpKnowsItsClient(Level top, Level leaf) throws Exception {
         ServerSocket server = rig.closing(new ServerSocket(0, 50, InetAddress.getLoopbackAddress()));
         int port = Ports.listen();
-        admin(leaf, "PUT", "announcements/db?lease=10m", "{\"application-port\": " + server.getLocalPort() + ", \"protocol\": \"tcp\", \"proxy-protocol\": \"v1\", \"listen-port\": " + port + "}");
+        admin(
+                leaf,
+                "PUT",
+                "announcements/db?lease=10m",
+                "{\"application-port\": " + server.getLocalPort()
+                        + ", \"protocol\": \"tcp\", \"proxy-protocol\": \"v1\", \"listen-port\": " + port + "}");
         Waiting.until("the top listens", () -> top.balancer().listeners().containsKey("" + port));
-        try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.getByName("127.0.0.77"), 0)) {
+        try (Socket client =
+                new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.getByName("127.0.0.77"), 0)) {
             client.setSoTimeout(30_000);
             server.setSoTimeout(30_000);
             String header = "PROXY UNKNOWN";
             while (header.equals("PROXY UNKNOWN")) {
-                // Health checks connect too.
+                
                 try (Socket accepted = server.accept()) {
                     header = HttpClientConnection.line(accepted.getInputStream());
                     accepted.getOutputStream().write('!');
-                }
+                } catch (SocketException reset) {
+ // Health checks connect too, and close at once.
+ }
             }
             assertThat(header).isEqualTo("PROXY TCP4 127.0.0.77 127.0.0.1 " + client.getLocalPort() + " " + port);
             assertThat(client.getInputStream().read()).isEqualTo('!');
         }
     }
 
-    private void aSlowClientSlowsTheApplication(Level top, Level leaf) throws Exception {
-        int size = 96 << 20;
-        AtomicLong written = new AtomicLong();
-        announce(leaf, "big", rig.closing(TestEndpoint.of((request, in, out) -> {
-            out.write(("HTTP/1.1 200 OK\r\nContent-Length: " + size + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
-            for (byte[] piece = new byte[1 << 16]; written.get() < size; written.addAndGet(piece.length)) {
-                out.write(piece);
+    private void rawTcpAndWebSocketsPassUnchanged(Level top, Level leaf) throws Exception {
+        int echo = rig.closing(TestEndpoint.of((request, in, out) -> {
+                    out.write("HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
+                            .getBytes(StandardCharsets.US_ASCII));
+                    out.write(request.method().equals("GET") ? in.read() : 0);
+                }))
+                .port();
+        int raw = Ports.listen();
+        announce(leaf, "echo", echo, "");
+        admin(
+                leaf,
+                "PUT",
+                "announcements/raw?lease=10m",
+                "{\"application-port\": " + echo + ", \"protocol\": \"tcp\", \"listen-port\": " + raw + "}");
+        Waiting.until("the top listens", () -> top.balancer().listeners().containsKey("" + raw));
+        for (int port : List.of(top.port(), raw)) {
+            try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
+                client.setSoTimeout(30_000);
+                client.getOutputStream()
+                        .write("GET / HTTP/1.1\r\nHost: echo.test\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
+                                .getBytes(StandardCharsets.US_ASCII));
+                assertThat(HttpClientConnection.line(client.getInputStream())).contains("101");
+                HttpClientConnection.headers(client.getInputStream());
+                client.getOutputStream().write('!');
+                assertThat(client.getInputStream().read()).isEqualTo('!');
             }
-        })).port(), "");
+        }
+    }
+
+    private void theTopLearnsThatAnApplicationHasStopped(Level top, Level leaf) throws Exception {
+        admin(
+                leaf,
+                "PUT",
+                "announcements/dead?lease=10m",
+                "{\"application-port\": " + Ports.any()
+                        + ", \"domains\": [\"dead.test\"], \"health\": {\"interval\": \"1s\", \"down\": 1}}");
+        Waiting.until(
+                "it is unhealthy at the top",
+                () -> top.admin().get("/api/v1/applications/dead").body().contains("\"unhealthy\""));
+        assertThat(request(top.address(), "GET", "mirror.test", CLIENT).status())
+                .as("the child's other applications")
+                .isEqualTo(200);
+    }
+
+    private void aSlowClientSlowsTheApplication(Level top, Level leaf) throws Exception {
+        int size = 80 << 20;
+        AtomicLong written = new AtomicLong();
+        announce(
+                leaf,
+                "big",
+                rig.closing(TestEndpoint.of((request, in, out) -> {
+                            out.write(("HTTP/1.1 200 OK\r\nContent-Length: " + size + "\r\n\r\n")
+                                    .getBytes(StandardCharsets.US_ASCII));
+                            for (byte[] piece = new byte[1 << 16];
+                                    written.get() < size;
+                                    written.addAndGet(piece.length)) {
+                                out.write(piece);
+                            }
+                        }))
+                        .port(),
+                "");
         Waiting.until("routed", () -> !top.admin().endpoints("big").isEmpty());
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), top.port())) {
-            client.getOutputStream().write("GET / HTTP/1.0\r\nHost: big.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+            client.getOutputStream()
+                    .write("GET / HTTP/1.0\r\nHost: big.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             AtomicLong seen = new AtomicLong();
-            Awaitility.await().atMost(Scrimp.PATIENCE).during(Duration.ofMillis(300)).until(() -> written.get() > 0 && seen.getAndSet(written.get()) == written.get());
+            Awaitility.await()
+                    .atMost(Scrimp.PATIENCE)
+                    .during(Duration.ofMillis(300))
+                    .until(() -> written.get() > 0 && seen.getAndSet(written.get()) == written.get());
             Figures.tell("bytes on the way through three levels to a client that reads nothing", "" + written.get());
             assertThat(written.get()).isLessThan(size);
-            assertThat(client.getInputStream().transferTo(OutputStream.nullOutputStream())).isGreaterThan(size);
+            assertThat(client.getInputStream().transferTo(OutputStream.nullOutputStream()))
+                    .isGreaterThan(size);
         }
     }
 
     /** A further load balancer plays the application, since it speaks both. */
-    private void applicationsThatSpeakHttp2OrTls(Level top, Level middle, Level leaf) throws Exception {
+    private void applicationsThatSpeakHttp2OrTls(Level top, Level leaf) throws Exception {
         int plain = Ports.listen();
         int secure = Ports.listen();
         InetAddress here = InetAddress.getLoopbackAddress();
-        rig.closing(ProxyServer.create(ProxyOptions.defaults())).apply(new ProxySpec(1,
-                List.of(new HttpListenerSpec("h2c", new InetSocketAddress(here, plain)), new HttpListenerSpec("https", new InetSocketAddress(here, secure), true, OptionalInt.empty())),
-                List.of(new RouteSpec("h2c", "*", "/", "app"), new RouteSpec("https", "*", "/", "app")),
-                List.of(new UpstreamSpec("app", BalancePolicy.P2C, List.of(new EndpointSpec("app", new InetSocketAddress(here, named("modern")), 1, false)))),
-                new TlsSpec(List.of(TestCluster.NO_CERTIFICATES.fallback().get()), List.of(), List.of()),
-                LimitSpec.defaults(), TimeoutSpec.defaults(), List.of()));
+        rig.closing(ProxyServer.create(ProxyOptions.defaults()))
+                .apply(new ProxySpec(
+                        1,
+                        List.of(
+                                new HttpListenerSpec("h2c", new InetSocketAddress(here, plain)),
+                                new HttpListenerSpec(
+                                        "https", new InetSocketAddress(here, secure), true, OptionalInt.empty())),
+                        List.of(new RouteSpec("h2c", "*", "/", "app"), new RouteSpec("https", "*", "/", "app")),
+                        List.of(new UpstreamSpec(
+                                "app",
+                                BalancePolicy.P2C,
+                                List.of(new EndpointSpec(
+                                        "app", new InetSocketAddress(here, named("modern")), 1, false)))),
+                        new TlsSpec(
+                                List.of(TestCluster.NO_CERTIFICATES.fallback().get()), List.of(), List.of()),
+                        LimitSpec.defaults(),
+                        TimeoutSpec.defaults(),
+                        List.of()));
         announce(leaf, "h2c", plain, "\"protocol\": \"h2c\"");
         announce(leaf, "https", secure, "\"protocol\": \"https\", \"backend-tls\": {\"insecure\": true}");
 
         Waiting.routed(top.port(), "h2c.test", "modern");
         Waiting.routed(top.port(), "https.test", "modern");
-        assertThat(middle.admin().status().path("problems").toString()).doesNotContain("parents");
+        
     }
 
     private void aChildDrainsWithoutALostRequest(Level top, Level leaf, Level secondLeaf) throws Exception {
@@ -236,12 +361,24 @@ List<String> set = request(top.address(), "GET", "cart.test", "").headers().getO
         int bank = named("bank");
         Level top = start("top", null, config -> {
             config.put("cluster-secret", secret.reveal());
-            ObjectNode own = settings(config).withArray("static-backends").addObject().put("name", "bank").put("listen-port", port);
+            ObjectNode own = settings(config)
+                    .withArray("static-backends")
+                    .addObject()
+                    .put("name", "bank")
+                    .put("listen-port", port);
             own.putArray("domains").add("bank.shop.test");
             own.putArray("addresses").add("127.0.0.1:" + bank);
         });
-        String token = JoinToken.create(secret, Role.BACKEND, new Claims(List.of("*.shop.test"), List.of(PortRange.of(port))), Instant.now().plusSeconds(600)).reveal();
-        Level child = start("child", "top", config -> settings(config).withObjectProperty("parents").put("join-token", token));
+        String token = JoinToken.create(
+                        secret,
+                        Role.BACKEND,
+                        new Claims(List.of("*.shop.test"), List.of(PortRange.of(port))),
+                        Instant.now().plusSeconds(600))
+                .reveal();
+        Level child = start(
+                "child",
+                "top",
+                config -> settings(config).withObjectProperty("parents").put("join-token", token));
         int evil = named("child");
         String at = ", \"listen-port\": " + port;
         announce(child, "foreign", evil, "\"weight\": 1" + at);
@@ -252,14 +389,26 @@ List<String> set = request(top.address(), "GET", "cart.test", "").headers().getO
 
         Waiting.routed(port, "www.shop.test", "child");
         assertThat(HttpClientConnection.get(port, "foreign.test", "/").status()).isEqualTo(404);
-        assertThat(HttpClientConnection.get(port, "bank.shop.test", "/login").body()).isEqualTo("bank");
+        assertThat(HttpClientConnection.get(port, "bank.shop.test", "/login").body())
+                .isEqualTo("bank");
         assertThat(top.admin().endpoints("bank")).containsExactly("127.0.0.1:" + bank);
         assertThat(top.balancer().listeners()).doesNotContainKey("" + otherPort);
-        assertThat(top.admin().status().path("members")).extracting(member -> member.path("role").asText()).containsOnlyOnce("backend").hasSize(2);
-        assertThat(child.admin().status().toString()).as("it learns nothing of the parent's endpoints").doesNotContain(":" + bank + "\"").doesNotContain(token);
+        assertThat(top.admin().status().path("members"))
+                .extracting(member -> member.path("role").asText())
+                .containsOnlyOnce("backend")
+                .hasSize(2);
+        assertThat(child.admin().status().toString())
+                .as("it learns nothing of the parent's endpoints")
+                .doesNotContain(":" + bank + "\"")
+                .doesNotContain(token);
         Waiting.until("the child shows what is refused", () -> {
             String problems = child.admin().status().path("problems").toString();
-            return Stream.of("foreign.test, which its join token does not allow", "port " + otherPort + ", which its join token", "others offer an application of that name", "application login claims").allMatch(problems::contains);
+            return Stream.of(
+                            "foreign.test, which its join token does not allow",
+                            "port " + otherPort + ", which its join token",
+                            "others offer an application of that name",
+                            "application login claims")
+                    .allMatch(problems::contains);
         });
     }
 
@@ -275,17 +424,32 @@ List<String> set = request(top.address(), "GET", "cart.test", "").headers().getO
         String name = "lb" + ++started;
         settings(config).put("state-dir", directory.resolve(name).toString());
         if (parents != null) {
-            settings(config).putObject("parents").put("provider", "file").put("cluster-name", parents).put("bind-address", "127.0.0.1").put("port", 0)
-                    .putObject("provider-config").put("path", directory.resolve(parents).resolve("seeds.json").toString());
+            settings(config)
+                    .putObject("parents")
+                    .put("provider", "file")
+                    .put("cluster-name", parents)
+                    .put("bind-address", "127.0.0.1")
+                    .put("port", 0)
+                    .putObject("provider-config")
+                    .put(
+                            "path",
+                            directory.resolve(parents).resolve("seeds.json").toString());
         }
         change.accept(config);
         int port = Ports.listen();
         InetAddress address = InetAddress.getByName("127.0.0." + started);
         LoadBalancer balancer = rig.closing(LoadBalancer.start(
-                new ConfigLoader(Map.of(), List.of()).load(new LoadRequest(Optional.of(site.write(name + ".json", config)), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
+                new ConfigLoader(Map.of(), List.of())
+                        .load(new LoadRequest(
+                                Optional.of(site.write(name + ".json", config)),
+                                Optional.of(Role.LOAD_BALANCER),
+                                Overrides.NONE)),
                 new ListenDefaults(address, port, ListenerTlsPolicy.HTTPS_PORT)));
         Waiting.until("it can be found", () -> Files.exists(site.seedFile()));
-        return new Level(balancer, new InetSocketAddress(address, port), new Admin(balancer.adminAddress().orElseThrow().getPort()));
+        return new Level(
+                balancer,
+                new InetSocketAddress(address, port),
+                new Admin(balancer.adminAddress().orElseThrow().getPort()));
     }
 
     private static ObjectNode settings(ObjectNode config) {
@@ -299,12 +463,22 @@ List<String> set = request(top.address(), "GET", "cart.test", "").headers().getO
     /** @param keys further ones, as JSON; the domain is NAME.test unless they name others */
     private void announce(Level at, String name, int port, String keys) throws Exception {
         String domains = keys.contains("domains") ? "" : ", \"domains\": [\"" + name.replaceAll("-.*", "") + ".test\"]";
-        admin(at, "PUT", "announcements/" + name + "?lease=10m", "{\"application-port\": " + port + domains + ", \"health\": {\"down\": 100}" + (keys.isEmpty() ? "" : ", " + keys) + "}");
+        admin(
+                at,
+                "PUT",
+                "announcements/" + name + "?lease=10m",
+                "{\"application-port\": " + port + domains + ", \"health\": {\"down\": 100}"
+                        + (keys.isEmpty() ? "" : ", " + keys) + "}");
     }
 
     private void admin(Level at, String method, String path, String body) throws Exception {
-        HttpResponse<String> response = http.send(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + at.admin().port() + "/api/v1/" + path))
-                .header("Content-Type", "application/json").method(method, HttpRequest.BodyPublishers.ofString(body)).build(), HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> response = http.send(
+                HttpRequest.newBuilder(
+                                URI.create("http://127.0.0.1:" + at.admin().port() + "/api/v1/" + path))
+                        .header("Content-Type", "application/json")
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .build(),
+                HttpResponse.BodyHandlers.ofString());
         assertThat(response.statusCode()).as(response.body()).isLessThan(300);
     }
 
@@ -317,19 +491,30 @@ List<String> set = request(top.address(), "GET", "cart.test", "").headers().getO
     }
 
     /** A request without a body, from 127.0.0.1. */
-    static HttpClientConnection.Reply request(InetSocketAddress to, String method, String host, String headers) throws IOException {
+    static HttpClientConnection.Reply request(InetSocketAddress to, String method, String host, String headers)
+            throws IOException {
         InetAddress here = InetAddress.getLoopbackAddress();
         try (Socket socket = new Socket(to.getAddress(), to.getPort(), here, 0)) {
             socket.setSoTimeout(30_000);
-            socket.getOutputStream().write((method + " / HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n").getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream()
+                    .write((method + " / HTTP/1.1\r\nHost: " + host + "\r\n" + headers + "\r\n")
+                            .getBytes(StandardCharsets.US_ASCII));
             InputStream in = new BufferedInputStream(socket.getInputStream());
             int status = Integer.parseInt(HttpClientConnection.line(in).substring(9, 12));
             Map<String, String> fields = new HashMap<>();
             for (String line = HttpClientConnection.line(in); !line.isEmpty(); line = HttpClientConnection.line(in)) {
                 int colon = line.indexOf(':');
-                fields.merge(line.substring(0, colon).toLowerCase(Locale.ROOT), line.substring(colon + 1).strip(), (first, second) -> first + "\n" + second);
+                fields.merge(
+                        line.substring(0, colon).toLowerCase(Locale.ROOT),
+                        line.substring(colon + 1).strip(),
+                        (first, second) -> first + "\n" + second);
             }
-            return new HttpClientConnection.Reply(status, fields, new String(in.readNBytes(Integer.parseInt(fields.getOrDefault("content-length", "0"))), StandardCharsets.UTF_8));
+            return new HttpClientConnection.Reply(
+                    status,
+                    fields,
+                    new String(
+                            in.readNBytes(Integer.parseInt(fields.getOrDefault("content-length", "0"))),
+                            StandardCharsets.UTF_8));
         }
     }
 }

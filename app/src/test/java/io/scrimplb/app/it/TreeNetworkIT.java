@@ -87,7 +87,7 @@ class TreeNetworkIT {
 
         assertThat(leaf.awaitLog("would make a loop")).contains("remove parents from one of these load balancers");
         root.awaitLog("would make a loop");
-        assertThat(endpoints(4, "shop")).isEqualTo(1);
+        Waiting.until("the leaf has only its own endpoint", () -> endpoints(4, "shop") == 1);
 
         Waiting.until("both middles serve", () -> endpoints(1, "shop") == 2);
         assertThat(answers(visitors, tell(visitors, "40"))).containsEntry("shop", 40);
@@ -96,13 +96,16 @@ class TreeNetworkIT {
         Map<String, Integer> answers = answers(visitors, command);
         Figures.tell("requests while a middle is killed", answers.toString());
         assertThat(answers).doesNotContainKey("failed-GET");
-        assertThat(answers.getOrDefault("failed-POST", 0)).as("at most those in flight").isLessThanOrEqualTo(TreeVisitors.CLIENTS / 2);
+        assertThat(answers.getOrDefault("failed-POST", 0))
+                .as("at most those in flight")
+                .isLessThanOrEqualTo(TreeVisitors.CLIENTS / 2);
     }
 
     @Test
     void eachRegionServesItsOwnClientsUntilItsEndpointsDie() throws Exception {
         Assumptions.assumeTrue(Files.exists(Path.of("/dev/net/tun")), "the delay needs /dev/net/tun");
-        rig.installed("wirefilter", "vde-wirefilter", directory, Map.of(), "--help").awaitExit();
+        rig.installed("wirefilter", "vde-wirefilter", directory, Map.of(), "--help")
+                .awaitExit();
         fabric.secondSwitch("h3", "h4");
         List<String> wire = new ArrayList<>(fabric.on("sw"));
         wire.addAll(List.of("dpipe vde_plug tap://near = wirefilter -d 20 = vde_plug tap://far".split(" ")));
@@ -113,7 +116,10 @@ class TreeNetworkIT {
         for (int top : tops.hosts()) {
             balancer(top, tops, null, settings -> {});
             balancer(top + 1, new Cluster(top + 1), tops, settings -> {
-                ObjectNode shop = settings.putArray("static-backends").addObject().put("name", "shop").put("balance", "latency");
+                ObjectNode shop = settings.putArray("static-backends")
+                        .addObject()
+                        .put("name", "shop")
+                        .put("balance", "latency");
                 shop.putArray("domains").add("shop.test");
                 shop.putArray("addresses").add("127.0.0.1:8081");
             });
@@ -142,12 +148,23 @@ class TreeNetworkIT {
         });
     }
 
-    private Scrimp balancer(int host, Cluster own, @Nullable Cluster parents, Consumer<ObjectNode> change) throws IOException {
+    private Scrimp balancer(int host, Cluster own, @Nullable Cluster parents, Consumer<ObjectNode> change)
+            throws IOException {
         ObjectNode config = member(host, own);
         ObjectNode settings = config.putObject("load-balancer-config");
         if (parents != null) {
             Claims claims = new Claims(List.of("shop.test", "first.test"), List.of(PortRange.of(80)));
-            settings.set("parents", seeds(host, parents).put("join-token", JoinToken.create(parents.secret(), Role.BACKEND, claims, Instant.now().plusSeconds(3_600)).reveal()));
+            settings.set(
+                    "parents",
+                    seeds(host, parents)
+                            .put(
+                                    "join-token",
+                                    JoinToken.create(
+                                                    parents.secret(),
+                                                    Role.BACKEND,
+                                                    claims,
+                                                    Instant.now().plusSeconds(3_600))
+                                            .reveal()));
         }
         change.accept(settings);
         Scrimp process = start("lb", host, config);
@@ -160,25 +177,34 @@ class TreeNetworkIT {
     }
 
     private ObjectNode seeds(int host, Cluster cluster) {
-        ObjectNode config = Site.object().put("bind-address", fabric.address(host)).put("provider", "manual");
-        cluster.hosts().stream().map(fabric::address).forEach(config.putObject("provider-config").putArray("addresses")::add);
+        ObjectNode config =
+                Site.object().put("bind-address", fabric.address(host)).put("provider", "manual");
+        cluster.hosts().stream()
+                .map(fabric::address)
+                .forEach(config.putObject("provider-config").putArray("addresses")::add);
         return config;
     }
 
     private Scrimp start(String role, int host, ObjectNode config) throws IOException {
         Path file = new Site(rig, directory).write(role + host + ".json", config);
-        return rig.scrimp(role, "-c", file.toString()).environment("HOSTNAME", "h" + host).under(fabric.on("h" + host)).start();
+        return rig.scrimp(role, "-c", file.toString())
+                .environment("HOSTNAME", "h" + host)
+                .under(fabric.on("h" + host))
+                .start();
     }
 
     private static String application(String name) {
-        return "{\"name\": \"%s\", \"application-port\": 8081, \"domains\": [\"%1$s.test\"], \"balance\": \"round-robin\"}".formatted(name);
+        return "{\"name\": \"%s\", \"application-port\": 8081, \"domains\": [\"%1$s.test\"], \"balance\": \"round-robin\"}"
+                .formatted(name);
     }
 
     private int endpoints(int host, String application) throws Exception {
         String status = fabric.output("h" + host, "curl", "-s", "-m", "10", "http://127.0.0.1:9494/api/v1/status");
         JsonNode read = new ObjectMapper().readTree(status);
         // Members with tokens have endpoints before they have routes.
-        return status.contains("has just started") ? 0 : Admin.endpoints(read, application, true).size();
+        return status.contains("has just started")
+                ? 0
+                : Admin.endpoints(read, application, true).size();
     }
 
     /** Returns the name of the command when it has begun. */
@@ -190,9 +216,11 @@ class TreeNetworkIT {
     }
 
     private static Map<String, Integer> answers(Scrimp visitors, String command) {
-        return Stream.of(visitors.awaitStdout(line -> line.startsWith(command + " done"), "the answers").split(" "))
+        return Stream.of(visitors.awaitStdout(line -> line.startsWith(command + " done"), "the answers")
+                        .split(" "))
                 .skip(2)
                 .map(pair -> pair.split("=", 2))
-                .collect(Collectors.toMap(pair -> pair[0], pair -> Integer.parseInt(pair[1]), Integer::sum, TreeMap::new));
+                .collect(Collectors.toMap(
+                        pair -> pair[0], pair -> Integer.parseInt(pair[1]), Integer::sum, TreeMap::new));
     }
 }

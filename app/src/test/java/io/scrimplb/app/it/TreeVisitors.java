@@ -40,7 +40,8 @@ final class TreeVisitors {
                     LockSupport.parkNanos(4 * PAUSE_NANOS);
                 }
             }
-            System.out.println(line.substring(0, space) + " done" + (what.equals("await") ? "" : visit(args[0], Integer.parseInt(what))));
+            System.out.println(line.substring(0, space) + " done"
+                    + (what.equals("await") ? "" : visit(args[0], Integer.parseInt(what))));
         }
     }
 
@@ -66,16 +67,21 @@ final class TreeVisitors {
         }
         List<Long> sorted = millis.stream().sorted().toList();
         StringBuilder text = new StringBuilder();
-        answers.forEach((answer, times) -> text.append(' ').append(answer).append('=').append(times));
+        answers.forEach(
+                (answer, times) -> text.append(' ').append(answer).append('=').append(times));
         return text + " p50-ms=" + sorted.get(sorted.size() / 2) + " p99-ms=" + sorted.get(sorted.size() * 99 / 100);
     }
 
     private static String ask(String method, String host) {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), 80)) {
             socket.setSoTimeout(30_000);
-            socket.getOutputStream().write((method + " / HTTP/1.0\r\nHost: " + host + "\r\nContent-Length: 0\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
+            socket.getOutputStream()
+                    .write((method + " / HTTP/1.0\r\nHost: " + host + "\r\nContent-Length: 0\r\n\r\n")
+                            .getBytes(StandardCharsets.US_ASCII));
             String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return response.startsWith(" 200", "HTTP/1.1".length()) ? response.substring(response.indexOf("\r\n\r\n") + 4) : "failed-" + method;
+            return response.startsWith(" 200", "HTTP/1.1".length())
+                    ? response.substring(response.indexOf("\r\n\r\n") + 4)
+                    : "failed-" + method;
         } catch (IOException e) {
             return "failed-" + method;
         }

@@ -1,9 +1,9 @@
 package io.scrimplb.membership.announce;
 
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.Branch;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -97,8 +97,10 @@ final class AnnouncementBudget {
             ApplicationOptions.BackendTls tls = application.options().backendTls();
             bytes += tls == null ? 0 : weight(tls.ca()) + weight(tls.serverName());
             bytes += weight(application.options().settings());
- Branch branch = application.branch();
- for (String loadBalancer : branch == null ? List.<String>of() : branch.path()) { bytes += weight(loadBalancer); }
+            Branch branch = application.branch();
+            for (String loadBalancer : branch == null ? List.<String>of() : branch.path()) {
+                bytes += weight(loadBalancer);
+            }
             for (String range : application.options().compatibleWith()) {
                 bytes += weight(range);
             }

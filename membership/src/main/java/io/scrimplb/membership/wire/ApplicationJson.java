@@ -1,11 +1,11 @@
 package io.scrimplb.membership.wire;
 
-import io.scrimplb.membership.Branch;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,12 +46,14 @@ final class ApplicationJson {
             json.put("balance", application.balance());
         }
         OptionsJson.write(application.options(), json);
- Branch branch = application.branch();
- if (branch != null) {
- ObjectNode behind = json.putObject("branch");
- branch.path().forEach(behind.putArray("path")::add);
- behind.put("endpoints", branch.endpoints()).put("weight", branch.weight()).put("ready", branch.ready());
- }
+        Branch branch = application.branch();
+        if (branch != null) {
+            ObjectNode behind = json.putObject("branch");
+            branch.path().forEach(behind.putArray("path")::add);
+            behind.put("endpoints", branch.endpoints())
+                    .put("weight", branch.weight())
+                    .put("state", branch.state().label());
+        }
     }
 
     static Application read(JsonNode json) throws InvalidApplication {
@@ -77,7 +79,8 @@ final class ApplicationJson {
                 string(json, "version"),
                 weight == null ? DEFAULT_WEIGHT : weight,
                 string(json, "balance"),
-                OptionsJson.read(json), branch(json.get("branch")));
+                OptionsJson.read(json),
+                branch(json.get("branch")));
         Optional<String> broken = ApplicationRules.broken(application);
         if (broken.isPresent()) {
             throw new InvalidApplication(broken.get());
@@ -86,14 +89,29 @@ final class ApplicationJson {
     }
 
     private static @Nullable Branch branch(@Nullable JsonNode json) throws InvalidApplication {
- if (json == null || json.isNull()) { return null; }
- Integer endpoints = integer(json, "endpoints");
- Integer weight = integer(json, "weight");
- if (endpoints == null || weight == null) { throw new InvalidApplication("its branch has no endpoints or no weight"); }
- return new Branch(strings(json, "path", List.of(), Branch.MAX_LEVELS), endpoints, weight, json.path("ready").booleanValue());
- }
+        if (json == null || json.isNull()) {
+            return null;
+        }
+        Integer endpoints = integer(json, "endpoints");
+        Integer weight = integer(json, "weight");
+        if (endpoints == null || weight == null) {
+            throw new InvalidApplication("its branch has no endpoints or no weight");
+        }
+        return new Branch(
+                strings(json, "path", List.of(), Branch.MAX_LEVELS), endpoints, weight, state(string(json, "state")));
+    }
 
- /** Identifies an invalid application in a message. */
+    /** A state of a later version is a doubt. */
+    private static Branch.State state(@Nullable String label) {
+        for (Branch.State state : Branch.State.values()) {
+            if (state.label().equals(label)) {
+                return state;
+            }
+        }
+        return Branch.State.DOUBTED;
+    }
+
+    /** Identifies an invalid application in a message. */
     static String label(JsonNode json, int index) {
         JsonNode name = json.get("name");
         return name != null && name.isTextual() && ApplicationRules.isName(name.textValue())

@@ -1,8 +1,8 @@
 package io.scrimplb.membership.wire;
 
-import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.Branch;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -18,7 +18,7 @@ public final class ApplicationRules {
 
     private static final Pattern VERSION = Pattern.compile("[\\x20-\\x7e]{1,64}");
     private static final Pattern IN_PATH = Pattern.compile("[A-Za-z0-9._-]{1," + Branch.MAX_NAME_CHARS + "}");
- private static final Pattern POLICY = Pattern.compile("[A-Za-z0-9_-]{1,32}");
+    private static final Pattern POLICY = Pattern.compile("[A-Za-z0-9_-]{1,32}");
     private static final Pattern ADDRESS = Pattern.compile("[A-Za-z0-9._:%-]{1,253}");
     private static final Pattern PEM = Pattern.compile("[\\x20-\\x7e\\r\\n\\t]{1," + WireLimits.CA_CHARS + "}");
     private static final Pattern SETTINGS = Pattern.compile("[\\x20-\\x7e]{1," + WireLimits.SETTINGS_CHARS + "}");
@@ -71,18 +71,22 @@ public final class ApplicationRules {
             return Optional.of("balance is not the name of a policy");
         }
         Branch branch = application.branch();
- return brokenOptions(application.options()).or(() -> branch == null ? Optional.empty() : brokenBranch(branch)); }
+        return brokenOptions(application.options()).or(() -> branch == null ? Optional.empty() : brokenBranch(branch));
+    }
 
- private static Optional<String> brokenBranch(Branch branch) {
- if (branch.path().size() > Branch.MAX_LEVELS) {
- return Optional.of("it came through more than " + Branch.MAX_LEVELS + " load balancers");
- }
- if (branch.path().isEmpty() || branch.path().stream().anyMatch(name -> mismatch(IN_PATH, name))) {
- return Optional.of("the path of its branch is not a list of load balancers");
- }
- boolean counted = branch.endpoints() >= 1 && branch.endpoints() <= Branch.MAX_ENDPOINTS && branch.weight() >= 1 && branch.weight() <= Branch.MAX_WEIGHT;
- return counted ? Optional.empty() : Optional.of("the endpoints or the weight of its branch are out of range");
- }
+    private static Optional<String> brokenBranch(Branch branch) {
+        if (branch.path().size() > Branch.MAX_LEVELS) {
+            return Optional.of("it came through more than " + Branch.MAX_LEVELS + " load balancers");
+        }
+        if (branch.path().isEmpty() || branch.path().stream().anyMatch(name -> mismatch(IN_PATH, name))) {
+            return Optional.of("the path of its branch is not a list of load balancers");
+        }
+        boolean counted = branch.endpoints() >= 1
+                && branch.endpoints() <= Branch.MAX_ENDPOINTS
+                && branch.weight() >= 1
+                && branch.weight() <= Branch.MAX_WEIGHT;
+        return counted ? Optional.empty() : Optional.of("the endpoints or the weight of its branch are out of range");
+    }
 
     private static Optional<String> brokenOptions(ApplicationOptions options) {
         ApplicationOptions.BackendTls tls = options.backendTls();

@@ -21,23 +21,29 @@ public final class EndpointTokens {
     public static final EndpointTokens OPEN = new EndpointTokens("scrimp");
 
     private final String secret;
- private final int levelsBelow;
+    private final int levelsBelow;
 
     /** @param secret not empty */
-    public EndpointTokens(String secret) { this(secret, 0); }
+    public EndpointTokens(String secret) {
+        this(secret, 0);
+    }
 
- private EndpointTokens(String secret, int levelsBelow) {
- this.levelsBelow = levelsBelow;
+    private EndpointTokens(String secret, int levelsBelow) {
+        this.levelsBelow = levelsBelow;
         this.secret = secret;
     }
 
     /** The same names for an upstream with so many levels of load balancers below it. */
- public EndpointTokens above(int levels) { return levels == levelsBelow ? this : new EndpointTokens(secret, levels); }
+    public EndpointTokens above(int levels) {
+        return levels == levelsBelow ? this : new EndpointTokens(secret, levels);
+    }
 
- /** Name of the cookie at this level. Each level of a tree chooses for itself, so each needs a cookie of its own. */
- public String cookieOf(String application) { return levelsBelow == 0 ? cookie(application) : cookie(application) + '~' + levelsBelow; }
+    /** Name of the cookie at this level. Each level of a tree chooses for itself, so each needs a cookie of its own. */
+    public String cookieOf(String application) {
+        return levelsBelow == 0 ? cookie(application) : cookie(application) + '~' + levelsBelow;
+    }
 
- /** Name of the cookie that contains the name of an application's endpoint. */
+    /** Name of the cookie that contains the name of an application's endpoint. */
     public static String cookie(String application) {
         return "scrimp-" + application;
     }

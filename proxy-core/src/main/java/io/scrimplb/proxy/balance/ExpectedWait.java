@@ -21,8 +21,10 @@ final class ExpectedWait {
 
     ExpectedWait(List<Endpoint> endpoints) {
         // A child works at as many requests in the same time as the endpoints behind it.
- long behind = endpoints.stream().mapToLong(Endpoint::size).sum();
- this.meanWeight = behind == 0 ? 1 : endpoints.stream().mapToDouble(Endpoint::weight).sum() / behind;
+        long behind = endpoints.stream().mapToLong(Endpoint::size).sum();
+        this.meanWeight = behind == 0
+                ? 1
+                : endpoints.stream().mapToDouble(Endpoint::weight).sum() / behind;
     }
 
     /** Negative if the first one will clearly be quicker, positive if the second one will, 0 if the difference is small. */

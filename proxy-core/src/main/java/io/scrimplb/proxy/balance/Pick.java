@@ -30,7 +30,7 @@ public final class Pick {
     private @Nullable RequestCost cost;
     private int percentile = -1;
     private @Nullable String version;
- private @Nullable String only;
+    private @Nullable String only;
 
     public Pick() {
         this(ThreadLocalRandom.current().nextLong());
@@ -65,19 +65,30 @@ public final class Pick {
 
     /** Whether the endpoint has as many requests in flight as it may have. */
     public boolean isFull(Endpoint endpoint) {
-        return maxInFlight != Integer.MAX_VALUE && endpoint.state().inFlight() >= capacity(endpoint) && admits(endpoint); }
+        return maxInFlight != Integer.MAX_VALUE
+                && endpoint.state().inFlight() >= capacity(endpoint)
+                && admits(endpoint);
+    }
 
- /** Number of requests that the endpoint may have in flight. */
- public long capacity(Endpoint endpoint) { return (long) maxInFlight * endpoint.size(); }
+    /** Number of requests that the endpoint may have in flight. */
+    public long capacity(Endpoint endpoint) {
+        return (long) maxInFlight * endpoint.size();
+    }
 
- /** Excludes all endpoints with another version, because a parent has chosen this one; null for none. */
- public void only(@Nullable String chosen) { only = chosen; }
+    /** Excludes all endpoints with another version, because a parent has chosen this one; null for none. */
+    public void only(@Nullable String chosen) {
+        only = chosen;
+    }
 
- /** Whether a parent has chosen the version. */
- public boolean isVersionChosen() { return only != null; }
+    /** Whether a parent has chosen the version. */
+    public boolean isVersionChosen() {
+        return only != null;
+    }
 
- /** Whether the endpoint has the version that a parent has chosen, if one has. */
- public boolean admits(Endpoint endpoint) { return only == null || only.equals(endpoint.version()); }
+    /** Whether the endpoint has the version that a parent has chosen, if one has. */
+    public boolean admits(Endpoint endpoint) {
+        return only == null || only.equals(endpoint.version());
+    }
 
     private boolean wasTried(Endpoint endpoint) {
         for (int i = 0; i < triedCount; i++) {
@@ -131,7 +142,7 @@ public final class Pick {
         cost = null;
         percentile = -1;
         version = null;
- only = null;
+        only = null;
     }
 
     long nowNanos() {

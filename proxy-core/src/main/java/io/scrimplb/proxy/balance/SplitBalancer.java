@@ -165,10 +165,10 @@ final class SplitBalancer implements Balancer {
     @Override
     public @Nullable Endpoint pick(Pick pick) {
         if (pick.isVersionChosen()) {
- Endpoint chosen = first(serving, pick);
- return chosen == null ? first(waiting, pick) : chosen;
- }
- Balancer asked = pick.version() == null ? null : pinned.get(pick.version());
+            Endpoint chosen = first(serving, pick);
+            return chosen == null ? first(waiting, pick) : chosen;
+        }
+        Balancer asked = pick.version() == null ? null : pinned.get(pick.version());
         if (asked != null) {
             // No other version steps in for one that runs: whoever tests it must see its failures.
             return asked.pick(pick);
@@ -192,14 +192,16 @@ final class SplitBalancer implements Balancer {
     }
 
     private static @Nullable Endpoint first(Group[] groups, Pick pick) {
- for (Group group : groups) {
- Endpoint found = group.balancer().pick(pick);
- if (found != null) { return found; }
- }
- return null;
- }
+        for (Group group : groups) {
+            Endpoint found = group.balancer().pick(pick);
+            if (found != null) {
+                return found;
+            }
+        }
+        return null;
+    }
 
- /** Null if all groups wait. */
+    /** Null if all groups wait. */
     private @Nullable Group groupOf(Pick pick) {
         for (Group group : serving) {
             if (group.balancer().hasSession(pick)) {

@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.endpoint;
 
 import io.scrimplb.proxy.spec.ChildSpec;
-import org.jspecify.annotations.Nullable;
 import java.net.InetSocketAddress;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One address of an application, in one snapshot. Immutable except for its {@link EndpointState}, which the endpoints with the same
@@ -13,18 +13,20 @@ public final class Endpoint {
     private final int weight;
     private final EndpointState state;
     private final String version;
- private final @Nullable ChildSpec child;
+    private final @Nullable ChildSpec child;
 
     /** An endpoint without a version. */
     public Endpoint(EndpointKey key, int weight, EndpointState state) {
         this(key, weight, state, "");
     }
 
-    public Endpoint(EndpointKey key, int weight, EndpointState state, String version) { this(key, weight, state, version, null); }
+    public Endpoint(EndpointKey key, int weight, EndpointState state, String version) {
+        this(key, weight, state, version, null);
+    }
 
- /** @param child what is behind it if it is another load balancer; null for an application */
- public Endpoint(EndpointKey key, int weight, EndpointState state, String version, @Nullable ChildSpec child) {
- this.child = child;
+    /** @param child what is behind it if it is another load balancer; null for an application */
+    public Endpoint(EndpointKey key, int weight, EndpointState state, String version, @Nullable ChildSpec child) {
+        this.child = child;
         this.version = version;
         this.key = key;
         this.weight = weight;
@@ -50,12 +52,16 @@ public final class Endpoint {
     }
 
     /** Whether it is another load balancer, one level down in a tree. */
- public boolean isChild() { return child != null; }
+    public boolean isChild() {
+        return child != null;
+    }
 
- /** Number of endpoints that it stands for: 1, or those behind a child. */
- public int size() { return child == null ? 1 : child.endpoints(); }
+    /** Number of endpoints that it stands for: 1, or those behind a child. */
+    public int size() {
+        return child == null ? 1 : child.endpoints();
+    }
 
- public EndpointState state() {
+    public EndpointState state() {
         return state;
     }
 

@@ -21,11 +21,11 @@ final class CdnLoop {
     static final int MAX_PASSES = 10;
 
     /** How often a parent in a tree may have passed it to a child. Has its own name, so that a tree of any depth is one pass. */
- static final int MAX_CHILD_PASSES = 64;
+    static final int MAX_CHILD_PASSES = 64;
 
- private static final String CHILD_NAME = "scrimp-child";
- private static final byte[] OWN_AS_CHILD = (CHILD_NAME + "\r\n").getBytes(US_ASCII);
- private static final String NAME = "scrimp";
+    private static final String CHILD_NAME = "scrimp-child";
+    private static final byte[] OWN_AS_CHILD = (CHILD_NAME + "\r\n").getBytes(US_ASCII);
+    private static final String NAME = "scrimp";
     private static final byte[] FIELD = "CDN-Loop: ".getBytes(US_ASCII);
     private static final byte[] SEPARATOR = {',', ' '};
     private static final byte[] OWN = (NAME + "\r\n").getBytes(US_ASCII);
@@ -38,11 +38,11 @@ final class CdnLoop {
         }
         HeaderLines lines = head.lines;
         int passes = 0;
- int childPasses = 0;
+        int childPasses = 0;
         for (int i = 0; i < lines.count; i++) {
             if (lines.kind[i] == HeaderField.CDN_LOOP) {
                 passes += Ascii.countInList(head.bytes, lines.valueStart[i], lines.valueEnd[i], NAME);
- childPasses += Ascii.countInList(head.bytes, lines.valueStart[i], lines.valueEnd[i], CHILD_NAME);
+                childPasses += Ascii.countInList(head.bytes, lines.valueStart[i], lines.valueEnd[i], CHILD_NAME);
             }
         }
         return fromParent ? childPasses >= MAX_CHILD_PASSES : passes >= MAX_PASSES;

@@ -32,7 +32,13 @@ enum Declined {
 
     /** The same reply with this reason. */
     LocalReply mark(LocalReply reply) {
-        return new LocalReply(reply.status(), reply.cause(), reply.message(), reply.retryAfterSeconds(), reply.contentType(), FIELD + ": " + value);
+        return new LocalReply(
+                reply.status(),
+                reply.cause(),
+                reply.message(),
+                reply.retryAfterSeconds(),
+                reply.contentType(),
+                FIELD + ": " + value);
     }
 
     /** The reason in a child's response; null if there is none. */

@@ -1,7 +1,5 @@
 package io.scrimplb.proxy.exchange;
 
-import io.scrimplb.proxy.routing.ListenerHandle;
-import io.scrimplb.proxy.http.ResponseHead;
 import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
@@ -10,6 +8,8 @@ import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
@@ -60,12 +60,12 @@ public final class EndpointSearch {
     private boolean reconnected;
 
     /** Whether a parent in a tree sent the request, and may send it elsewhere. */
- private boolean fromParent;
+    private boolean fromParent;
 
- /** Whether the parent surely can do that, so that the request need not wait here for an endpoint to come. */
- private boolean parentWaits;
+    /** Whether the parent surely can do that, so that the request need not wait here for an endpoint to come. */
+    private boolean parentWaits;
 
- /** The connections that are being opened. */
+    /** The connections that are being opened. */
     private final ConnectRace race = new ConnectRace();
 
     /** The pause before the next try. */
@@ -86,9 +86,9 @@ public final class EndpointSearch {
 
     /** Sets the endpoints to choose from. */
     void begin(Upstream among, Duration timeout, ClientPeer from, ListenerHandle listener, boolean hasBody) {
- fromParent = listener.forParents();
- parentWaits = fromParent && !hasBody;
- attempt.only(listener.version());
+        fromParent = listener.forParents();
+        parentWaits = fromParent && !hasBody;
+        attempt.only(listener.version());
         client = from;
         attempt.from(from.inet());
         upstream = among;
@@ -176,55 +176,56 @@ public final class EndpointSearch {
         if (endpoint != null) {
             use(endpoint);
         } else if (race.isEmpty() && !waitForPort()) {
- if (parentWaits && !attempt.isFull() && attempt.mayHelpToWait()) {
- exchange.reply(Declined.FOR_NOW.mark(LocalReply.NO_ENDPOINT));
- } else if (!attempt.waitForEndpoint(this::lookAgain)) {
- giveUp(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
- }
- }
- }
+            if (parentWaits && !attempt.isFull() && attempt.mayHelpToWait()) {
+                exchange.reply(Declined.FOR_NOW.mark(LocalReply.NO_ENDPOINT));
+            } else if (!attempt.waitForEndpoint(this::lookAgain)) {
+                giveUp(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
+            }
+        }
+    }
 
- /** Replies with a failure. A parent may try another child, unless the request was repeated here already. */
- private void giveUp(LocalReply failure) {
- if (!fromParent || (attempt.isUnanswered() && attempt.retries() > 0)) {
- exchange.reply(failure);
- } else {
- exchange.reply((attempt.isUnanswered() ? Declined.UNANSWERED : Declined.UNTOUCHED).mark(failure));
- }
- }
+    /** Replies with a failure. A parent may try another child, unless the request was repeated here already. */
+    private void giveUp(LocalReply failure) {
+        if (!fromParent || (attempt.isUnanswered() && attempt.retries() > 0)) {
+            exchange.reply(failure);
+        } else {
+            exchange.reply((attempt.isUnanswered() ? Declined.UNANSWERED : Declined.UNTOUCHED).mark(failure));
+        }
+    }
 
- /**
- * Looks at the head of a response for a request that a child gives back.
- *
- * @param edits of the response, which must not pass the child's reason on
- * @return null unless the request should go to another endpoint
- */
- @Nullable Declined declined(ResponseHead head, HeaderEdits edits) {
- Endpoint endpoint = attempt.endpoint();
- boolean child = endpoint != null && endpoint.isChild();
- Declined reason = child || fromParent ? Declined.of(head) : null;
- if (reason == null) {
- return null;
- }
- edits.put(Declined.REMOVAL);
- return child && request.mayResend(reason != Declined.UNANSWERED) ? reason : null;
- }
+    /**
+     * Looks at the head of a response for a request that a child gives back.
+     *
+     * @param edits of the response, which must not pass the child's reason on
+     * @return null unless the request should go to another endpoint
+     */
+    @Nullable
+    Declined declined(ResponseHead head, HeaderEdits edits) {
+        Endpoint endpoint = attempt.endpoint();
+        boolean child = endpoint != null && endpoint.isChild();
+        Declined reason = child || fromParent ? Declined.of(head) : null;
+        if (reason == null) {
+            return null;
+        }
+        edits.put(Declined.REMOVAL);
+        return child && request.mayResend(reason != Declined.UNANSWERED) ? reason : null;
+    }
 
- /** Goes on after a child has given the request back with this status. */
- void afterDecline(Declined reason, int status) {
- lastFailure = reason.reply(status);
- if (reason == Declined.UNANSWERED) {
- attempt.end(Outcome.RESET);
- } else {
- attempt.declined(reason == Declined.FOR_NOW);
- }
- next();
- }
+    /** Goes on after a child has given the request back with this status. */
+    void afterDecline(Declined reason, int status) {
+        lastFailure = reason.reply(status);
+        if (reason == Declined.UNANSWERED) {
+            attempt.end(Outcome.RESET);
+        } else {
+            attempt.declined(reason == Declined.FOR_NOW);
+        }
+        next();
+    }
 
     /** Goes on if the application now has an endpoint. It may have come with a later snapshot. */
     private void lookAgain() {
         if (attempt.hasWaited()) {
- giveUp(unavailable());
+            giveUp(unavailable());
             return;
         }
         Upstream before = upstream();

@@ -117,7 +117,7 @@ public final class Exchange {
         request.limit(facts.maxBodyBytes);
         search.begin(route.upstream(), snapshot().connectTimeout(), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
- facts.inTree(from, route.upstream(), head, proxies());
+        facts.inTree(from, route.upstream(), head, proxies());
         try {
             boolean oneRequest = search.usesConnectionOnce(facts.connectionLogin || from.bound() != null);
             RequestWriter.write(head, from.peer(), trusted, facts, oneRequest, request.headBuffer());
@@ -289,12 +289,12 @@ public final class Exchange {
             return;
         }
         Declined declined = search.declined(head, facts.responseEdits);
- if (declined != null && !progress.hasInterims()) {
- dropEndpoint();
- search.afterDecline(declined, head.status);
- return;
- }
- search.setCookie(facts.responseEdits);
+        if (declined != null && !progress.hasInterims()) {
+            dropEndpoint();
+            search.afterDecline(declined, head.status);
+            return;
+        }
+        search.setCookie(facts.responseEdits);
         responded(head.status);
         progress.startResponse();
         facts.connectionLogin |= head.connectionLogin;
@@ -455,9 +455,11 @@ public final class Exchange {
     }
 
     /** The proxies whose forwarding headers count for this request. */
- private TrustedNetworks proxies() { return trusted ? snapshot().trusted(client().listener()) : TrustedNetworks.NONE; }
+    private TrustedNetworks proxies() {
+        return trusted ? snapshot().trusted(client().listener()) : TrustedNetworks.NONE;
+    }
 
- private long now() {
+    private long now() {
         return resources.loop().now();
     }
 

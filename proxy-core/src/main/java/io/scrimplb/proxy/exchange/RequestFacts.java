@@ -1,14 +1,14 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.http.ForwardedClient;
-import io.scrimplb.proxy.transport.TrustedNetworks;
-import io.scrimplb.proxy.upstream.Upstream;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.RequestIds;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.spec.LogSpec;
+import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
@@ -47,20 +47,22 @@ public final class RequestFacts {
     String upgrade = "";
 
     /** Whether a parent in a tree of load balancers sent the request. */
- boolean fromParent;
+    boolean fromParent;
 
- /** The only address to write into {@code X-Forwarded-For} of a trusted peer; null to add the peer to what it sent. */
- byte @Nullable [] treeClient;
+    /** The only address to write into {@code X-Forwarded-For} of a trusted peer; null to add the peer to what it sent. */
+    byte @Nullable [] treeClient;
 
- /** Notes the request's place in a tree. The top decides who the client is; the levels below don't know its trusted proxies. */
- void inTree(ClientStream from, Upstream to, RequestHead head, TrustedNetworks proxies) {
- fromParent = from.listener().forParents();
- if (proxies != TrustedNetworks.NONE && (fromParent || to.levelsBelow() > 0)) {
- treeClient = ClientPeer.literal(ForwardedClient.of(head, proxies, from.peer().inet())).getBytes(StandardCharsets.US_ASCII);
- }
- }
+    /** Notes the request's place in a tree. The top decides who the client is; the levels below don't know its trusted proxies. */
+    void inTree(ClientStream from, Upstream to, RequestHead head, TrustedNetworks proxies) {
+        fromParent = from.listener().forParents();
+        if (proxies != TrustedNetworks.NONE && (fromParent || to.levelsBelow() > 0)) {
+            treeClient = ClientPeer.literal(
+                            ForwardedClient.of(head, proxies, from.peer().inet()))
+                    .getBytes(StandardCharsets.US_ASCII);
+        }
+    }
 
- /** Whether the client asks to switch to another protocol. Only HTTP/1.1 connections can do that. */
+    /** Whether the client asks to switch to another protocol. Only HTTP/1.1 connections can do that. */
     public boolean upgrades() {
         return !upgrade.isEmpty();
     }
@@ -82,8 +84,8 @@ public final class RequestFacts {
         responseEdits.clear();
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
- treeClient = null;
- logged = LogSpec.ALL;
+        treeClient = null;
+        logged = LogSpec.ALL;
         connectionLogin = head.connectionLogin;
         upgrade = head.upgrade ? head.value(head.upgradeLine) : "";
         requestIdLength = requestId(head, ids);

@@ -183,9 +183,11 @@ final class RequestPassage implements FilteredRequest {
     }
 
     @Override
- public boolean fromParent() { return stream().listener().forParents(); }
+    public boolean fromParent() {
+        return stream().listener().forParents();
+    }
 
- @Override
+    @Override
     public boolean secure() {
         return stream().peer().secure();
     }

@@ -159,10 +159,10 @@ public final class RequestWriter {
     }
 
     /**
- * Adds the peer to the forwarding headers that it sent, and writes those that it left out.
- *
- * @param client replaces all addresses; null to keep them
- */
+     * Adds the peer to the forwarding headers that it sent, and writes those that it left out.
+     *
+     * @param client replaces all addresses; null to keep them
+     */
     private static void extendForwarding(RequestHead head, ClientPeer peer, byte @Nullable [] client, HeadBuffer out) {
         HeaderLines lines = head.lines;
         boolean protoGiven = false;
@@ -184,8 +184,8 @@ public final class RequestWriter {
             }
         }
         out.put(client == null ? peer.address() : client);
- out.crlf();
- if (!protoGiven) {
+        out.crlf();
+        if (!protoGiven) {
             protoLine(peer, out);
         }
         if (!hostGiven) {

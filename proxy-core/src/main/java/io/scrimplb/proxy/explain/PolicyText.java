@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.explain;
 
-import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.balance.Rating;
 import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -15,7 +14,7 @@ final class PolicyText {
 
     /** @param rating how the policy rates any of the endpoints now */
     /** @param cookie name of the cookie that would keep a client on its endpoint */
- static String of(BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {
+    static String of(BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {
         if (policy instanceof BalancePolicy.RoundRobin) {
             return "one after another, in proportion to their weights";
         } else if (policy instanceof BalancePolicy.RandomChoice) {

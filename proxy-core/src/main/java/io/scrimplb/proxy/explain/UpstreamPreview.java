@@ -108,7 +108,11 @@ final class UpstreamPreview {
         return new UpstreamStep(
                 upstream.name(),
                 upstream.policy().name(),
-                PolicyText.of(upstream.policy(), EndpointTokens.OPEN.above(upstream.levelsBelow()).cookieOf(upstream.name()), request, rating),
+                PolicyText.of(
+                        upstream.policy(),
+                        EndpointTokens.OPEN.above(upstream.levelsBelow()).cookieOf(upstream.name()),
+                        request,
+                        rating),
                 upstream.queue().size(),
                 endpoints);
     }

@@ -17,9 +17,11 @@ public interface FilteredRequest {
     boolean trusted();
 
     /** Whether a parent in a tree of load balancers sent the request. */
- default boolean fromParent() { return false; }
+    default boolean fromParent() {
+        return false;
+    }
 
- /** Whether the request came over TLS. */
+    /** Whether the request came over TLS. */
     boolean secure();
 
     /** Time of the current event, as {@link System#nanoTime()}. */

@@ -45,7 +45,9 @@ final class RateLimitFilter implements RequestFilter {
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
         // The top of a tree has counted it. Only the top sees all requests of a client.
- return request.fromParent() ? null : reply(rates.take(client(request), intervalNanos, burst, request.nowNanos()));
+        return request.fromParent()
+                ? null
+                : reply(rates.take(client(request), intervalNanos, burst, request.nowNanos()));
     }
 
     @Override

@@ -19,8 +19,8 @@ public final class EndpointHealth {
     private volatile boolean ready = true;
     private volatile boolean waiting;
     private boolean readyInSpec = true;
- private boolean readyReported = true;
- private boolean leavingInSpec;
+    private boolean readyReported = true;
+    private boolean leavingInSpec;
     private boolean leavingReported;
     private boolean drainingReported;
     private volatile AdminState administered = AdminState.ENABLED;
@@ -50,20 +50,20 @@ public final class EndpointHealth {
         leaving = leavingInSpec || leavingReported;
         drainingReported = isDraining;
         readyReported = isReady;
- ready = readyInSpec && readyReported;
+        ready = readyInSpec && readyReported;
         note(EndpointFact.LEAVING, leaving);
         noteService();
         note(EndpointFact.UNHEALTHY, !ready);
     }
 
-    /** Sets whether a child has an endpoint that is fit for requests, as in the last spec. */
- public synchronized void childReady(boolean isReady) {
- readyInSpec = isReady;
- ready = readyInSpec && readyReported;
- note(EndpointFact.UNHEALTHY, !ready);
- }
+    /** Sets whether a child has an endpoint that runs, as in the last spec. */
+    public synchronized void childReady(boolean isReady) {
+        readyInSpec = isReady;
+        ready = readyInSpec && readyReported;
+        note(EndpointFact.UNHEALTHY, !ready);
+    }
 
- /** Sets what the operator of the load balancer decided, as in the last spec. */
+    /** Sets what the operator of the load balancer decided, as in the last spec. */
     public synchronized void administered(AdminState state) {
         administered = state;
         noteService();

@@ -29,11 +29,11 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     @Override
     protected void initChannel(Channel channel) {
         Snapshot snapshot = resources.context().snapshot();
- if (listener.forParents() && !isParent(channel)) {
- resources.context().unattributed().error(resources.loop().index(), ErrorCause.NOT_ALLOWED);
- channel.close();
- return;
- }
+        if (listener.forParents() && !isParent(channel)) {
+            resources.context().unattributed().error(resources.loop().index(), ErrorCause.NOT_ALLOWED);
+            channel.close();
+            return;
+        }
         if (!clients.enter(channel, snapshot.limits().connections(), resources.loop(), listener)) {
             // Without an answer, which would cost what the limit has to save.
             resources.context().unattributed().error(resources.loop().index(), ErrorCause.CONNECTION_LIMIT);
@@ -75,19 +75,20 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     }
 
     private boolean isParent(Channel channel) {
- return channel.remoteAddress() instanceof InetSocketAddress peer && resources.context().parents().contains(peer.getAddress());
- }
+        return channel.remoteAddress() instanceof InetSocketAddress peer
+                && resources.context().parents().contains(peer.getAddress());
+    }
 
- /** How to wait for the PROXY header of a trusted peer. */
+    /** How to wait for the PROXY header of a trusted peer. */
     private ProxyHeaderReader.Wait waitForHeader(Snapshot snapshot) {
         if (http) {
             return ProxyHeaderReader.Wait.FOR_THE_CLIENT;
         }
         if (listener.forParents()) {
- // A parent always sends one, and the balancer may need the client's address.
- return ProxyHeaderReader.Wait.FOR_A_WHILE;
- }
- Upstream upstream = snapshot.session(listener);
+            // A parent always sends one, and the balancer may need the client's address.
+            return ProxyHeaderReader.Wait.FOR_A_WHILE;
+        }
+        Upstream upstream = snapshot.session(listener);
         return upstream == null || upstream.connection().proxyProtocol() == ProxyProtocol.NONE
                 ? ProxyHeaderReader.Wait.NOT
                 : ProxyHeaderReader.Wait.FOR_A_WHILE;

@@ -104,7 +104,9 @@ final class ProxyHeaderReader extends SweptHandler {
                 InetSocketAddress client = parser.header().client();
                 int limit = this.context.snapshot().limits().connectionsPerClient();
                 // A parent has counted the connection for its client already.
- if (client == null || listener.forParents() || clients.admit(context.channel(), client.getAddress(), limit)) {
+                if (client == null
+                        || listener.forParents()
+                        || clients.admit(context.channel(), client.getAddress(), limit)) {
                     begin(context, bytes);
                 } else {
                     bytes.release();
@@ -143,6 +145,11 @@ final class ProxyHeaderReader extends SweptHandler {
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
         if (event instanceof ChannelInputShutdownEvent && !done) {
+            if (listener.forParents() && !parser.begun()) {
+                // A parent has only tried the port. The application need not see that.
+                context.close();
+                return;
+            }
             if (parser.certain()) {
                 refuse(context, ErrorCause.BAD_PROXY_HEADER);
                 return;

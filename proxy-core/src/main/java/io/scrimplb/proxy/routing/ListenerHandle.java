@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.routing;
 
-import org.jspecify.annotations.Nullable;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A listener as its connections know it. Outlives swaps and the listener itself. Snapshots use it as a key, by identity. Any
@@ -17,15 +17,17 @@ public final class ListenerHandle {
     private final String name;
     private final ListenerCounters counters;
     private final @Nullable String version;
-private volatile boolean retired;
+    private volatile boolean retired;
     private long retiredNanos;
 
     /** A listener for clients. */
- public ListenerHandle(String name, ListenerCounters counters) { this(name, counters, null); }
+    public ListenerHandle(String name, ListenerCounters counters) {
+        this(name, counters, null);
+    }
 
- /** @param version as in {@link #version} */
- public ListenerHandle(String name, ListenerCounters counters, @Nullable String version) {
- this.version = version;
+    /** @param version as in {@link #version} */
+    public ListenerHandle(String name, ListenerCounters counters, @Nullable String version) {
+        this.version = version;
         this.name = name;
         this.counters = counters;
     }
@@ -39,12 +41,16 @@ private volatile boolean retired;
     }
 
     /** Whether it serves the parents in a tree of load balancers, and no clients. */
- public boolean forParents() { return version != null; }
+    public boolean forParents() {
+        return version != null;
+    }
 
- /** The version of the endpoints that parents reach here; null if it serves clients. */
- public @Nullable String version() { return version; }
+    /** The version of the endpoints that parents reach here; null if it serves clients. */
+    public @Nullable String version() {
+        return version;
+    }
 
- /** Whether the listener was closed. Its connections close as soon as nothing is in flight. */
+    /** Whether the listener was closed. Its connections close as soon as nothing is in flight. */
     public boolean retired() {
         return retired;
     }

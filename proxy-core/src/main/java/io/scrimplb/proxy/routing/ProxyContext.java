@@ -1,11 +1,11 @@
 package io.scrimplb.proxy.routing;
 
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StripedCounters;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import java.time.Duration;
 import java.util.Map;

@@ -140,14 +140,15 @@ public final class Snapshot {
     }
 
     /** Whose forwarding headers count at a listener. One for parents has checked its peers when they connected. */
- public TrustedNetworks trusted(ListenerHandle listener) {
- return listener.forParents() ? TrustedNetworks.ALL : trusted;
- }
+    public TrustedNetworks trusted(ListenerHandle listener) {
+        return listener.forParents() ? TrustedNetworks.ALL : trusted;
+    }
 
- /** Number of routes of all open listeners. */
+    /** Number of routes of all open listeners. */
     public int routeCount() {
         return http.entrySet().stream()
-                .filter(listener -> !listener.getKey().retired() && !listener.getKey().forParents())
+                .filter(listener ->
+                        !listener.getKey().retired() && !listener.getKey().forParents())
                 .mapToInt(listener -> listener.getValue().routes().size())
                 .sum();
     }

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.spec;
 
-import java.util.Optional;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 
 /**
  * One address of an upstream. Upstream, address and member are its identity: while they stay the same, its state, such as the
@@ -25,16 +25,23 @@ public record EndpointSpec(
         boolean leaving,
         AdminState state,
         String version,
- Optional<ChildSpec> child) {
+        Optional<ChildSpec> child) {
     /** The member of endpoints that the load balancer's own configuration names. */
     public static final String STATIC_MEMBER = "static";
 
     /** An endpoint that is the application itself. */
- public EndpointSpec(String member, InetSocketAddress address, int weight, boolean suspected, boolean leaving, AdminState state, String version) {
- this(member, address, weight, suspected, leaving, state, version, Optional.empty());
- }
+    public EndpointSpec(
+            String member,
+            InetSocketAddress address,
+            int weight,
+            boolean suspected,
+            boolean leaving,
+            AdminState state,
+            String version) {
+        this(member, address, weight, suspected, leaving, state, version, Optional.empty());
+    }
 
- /** An enabled endpoint whose member stays. */
+    /** An enabled endpoint whose member stays. */
     public EndpointSpec(String member, InetSocketAddress address, int weight, boolean suspected) {
         this(member, address, weight, suspected, false, AdminState.ENABLED, "");
     }

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.spec;
 
-import java.util.Optional;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
@@ -11,12 +11,14 @@ import java.util.OptionalInt;
  * @param redirectPort port of the https listener to which every request is redirected; empty for none. Such a listener uses
  *     no routes, but still answers challenges
  */
-public record HttpListenerSpec(String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort, Optional<String> forParents) implements ListenerSpec {
+public record HttpListenerSpec(
+        String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort, Optional<String> forParents)
+        implements ListenerSpec {
 
- /** A listener for clients. */
- public HttpListenerSpec(String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort) {
- this(name, address, tls, redirectPort, Optional.empty());
- }
+    /** A listener for clients. */
+    public HttpListenerSpec(String name, InetSocketAddress address, boolean tls, OptionalInt redirectPort) {
+        this(name, address, tls, redirectPort, Optional.empty());
+    }
 
     /** A listener in clear text. */
     public HttpListenerSpec(String name, InetSocketAddress address) {

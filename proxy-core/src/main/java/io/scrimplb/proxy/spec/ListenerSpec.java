@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.spec;
 
-import java.util.Optional;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 
 /** A listening socket and how to treat its connections. */
 public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec {

@@ -1,17 +1,18 @@
 package io.scrimplb.proxy.spec;
 
-import java.util.Optional;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 
 /**
  * A listener whose connections are relayed to one upstream as they are.
  *
  * @param upstream name of the {@link UpstreamSpec}
  */
-public record TcpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents) implements ListenerSpec {
+public record TcpListenerSpec(String name, InetSocketAddress address, String upstream, Optional<String> forParents)
+        implements ListenerSpec {
 
- /** A listener for clients. */
- public TcpListenerSpec(String name, InetSocketAddress address, String upstream) {
- this(name, address, upstream, Optional.empty());
- }
+    /** A listener for clients. */
+    public TcpListenerSpec(String name, InetSocketAddress address, String upstream) {
+        this(name, address, upstream, Optional.empty());
+    }
 }

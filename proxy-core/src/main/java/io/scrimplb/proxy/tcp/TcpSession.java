@@ -129,7 +129,7 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
         }
         upstream = to;
         attempt.of(to);
- attempt.only(listener.version());
+        attempt.only(listener.version());
         connectTimeout = snapshot.connectTimeout();
         tunnelIdle = snapshot.deadlines().tunnelIdle();
         InetSocketAddress from = ClientAddresses.of(client).client();
@@ -200,7 +200,8 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
                 }
             }
         };
-        ProxyProtocol told = endpoint.isChild() ? ProxyProtocol.V2 : to.connection().proxyProtocol();
+        ProxyProtocol told =
+                endpoint.isChild() ? ProxyProtocol.V2 : to.connection().proxyProtocol();
         byte[] header = told == ProxyProtocol.NONE ? null : ProxyHeader.encode(told, ClientAddresses.of(client));
         connecting = loops.connect(loop, endpoint.address(), connectTimeout, header, begin, cause -> {
             if (race.end(endpoint.state()) != null) {

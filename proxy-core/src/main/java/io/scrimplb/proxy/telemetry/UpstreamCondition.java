@@ -22,6 +22,14 @@ public record UpstreamCondition(String application, int waiting, List<OfEndpoint
      * @param backend its address; the metric label {@code backend}
      * @param inFlight requests and sessions that it has now
      * @param facts what speaks against it, and since when; empty if it is fit for requests
+     * @param stopped whether the application there has stopped or is about to. Doubts and bad answers are not enough
      */
-    public record OfEndpoint(String member, String backend, int inFlight, Map<EndpointFact, Instant> facts) {}
+    public record OfEndpoint(
+            String member, String backend, int inFlight, Map<EndpointFact, Instant> facts, boolean stopped) {
+
+        /** An endpoint that has not stopped. */
+        public OfEndpoint(String member, String backend, int inFlight, Map<EndpointFact, Instant> facts) {
+            this(member, backend, inFlight, facts, false);
+        }
+    }
 }

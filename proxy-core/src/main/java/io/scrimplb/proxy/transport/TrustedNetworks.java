@@ -10,9 +10,10 @@ public final class TrustedNetworks {
     public static final TrustedNetworks NONE = new TrustedNetworks(List.of());
 
     /** Every address. */
- public static final TrustedNetworks ALL = new TrustedNetworks(List.of(new Network(new byte[4], 0), new Network(new byte[16], 0)));
+    public static final TrustedNetworks ALL =
+            new TrustedNetworks(List.of(new Network(new byte[4], 0), new Network(new byte[16], 0)));
 
- private record Network(byte[] address, int prefixBits) {}
+    private record Network(byte[] address, int prefixBits) {}
 
     private final List<Network> networks;
 

@@ -55,7 +55,7 @@ public final class Attempt {
 
     private boolean childExpectsEndpoint;
 
- private final SentRequest sent = new SentRequest();
+    private final SentRequest sent = new SentRequest();
 
     /** @param trials gets the endpoints that are put aside */
     public Attempt(Loop loop, EndpointTrials trials) {
@@ -70,9 +70,11 @@ public final class Attempt {
     }
 
     /** Limits the attempts to the version that a parent has chosen; null for any. */
- public void only(@Nullable String version) { pick.only(version); }
+    public void only(@Nullable String version) {
+        pick.only(version);
+    }
 
- /** Sets who sent the request. */
+    /** Sets who sent the request. */
     public void from(@Nullable InetAddress address) {
         client = address;
     }
@@ -114,25 +116,29 @@ public final class Attempt {
     }
 
     /** Whether an endpoint may soon take the request, after {@link #next} has found none. */
- public boolean mayHelpToWait() {
- return upstream != null && !sent.isUnanswered() && (childExpectsEndpoint || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
- }
+    public boolean mayHelpToWait() {
+        return upstream != null
+                && !sent.isUnanswered()
+                && (childExpectsEndpoint || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
+    }
 
- /** Whether an endpoint got the request and did not answer it. */
- public boolean isUnanswered() { return sent.isUnanswered(); }
+    /** Whether an endpoint got the request and did not answer it. */
+    public boolean isUnanswered() {
+        return sent.isUnanswered();
+    }
 
- /**
- * Ends the current attempt, because its endpoint is a child that has given the request back untouched. Wakes nobody in the
- * queue: they would be given back too, and wake each other without a pause.
- *
- * @param soon whether the child expects to have an endpoint soon
- */
- public void declined(boolean soon) {
- childExpectsEndpoint |= soon;
- end(Outcome.ABANDONED, false);
- }
+    /**
+     * Ends the current attempt, because its endpoint is a child that has given the request back untouched. Wakes nobody in the
+     * queue: they would be given back too, and wake each other without a pause.
+     *
+     * @param soon whether the child expects to have an endpoint soon
+     */
+    public void declined(boolean soon) {
+        childExpectsEndpoint |= soon;
+        end(Outcome.ABANDONED, false);
+    }
 
- public boolean isWaiting() {
+    public boolean isWaiting() {
         return place != null && place.isWaiting();
     }
 
@@ -188,8 +194,7 @@ public final class Attempt {
         }
         pick.at(loop.now());
         Endpoint endpoint = pick(among);
-        while (endpoint != null
-                && endpoint.state().attemptBegun() > pick.capacity(endpoint)) {
+        while (endpoint != null && endpoint.state().attemptBegun() > pick.capacity(endpoint)) {
             // Another event loop was quicker.
             endpoint.state().attemptEnded();
             endpoint = pick(among);
@@ -347,9 +352,11 @@ public final class Attempt {
     }
 
     /** Ends the current attempt, if there is one. Only the first outcome counts. */
-    public void end(Outcome outcome) { end(outcome, true); }
+    public void end(Outcome outcome) {
+        end(outcome, true);
+    }
 
- private void end(Outcome outcome, boolean wake) {
+    private void end(Outcome outcome, boolean wake) {
         Endpoint endpoint = current;
         if (endpoint != null) {
             current = null;
@@ -394,7 +401,7 @@ public final class Attempt {
         place = null;
         client = null;
         hasQueued = false;
- childExpectsEndpoint = false;
+        childExpectsEndpoint = false;
         sent.reset();
     }
 }

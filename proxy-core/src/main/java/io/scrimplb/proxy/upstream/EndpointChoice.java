@@ -49,8 +49,10 @@ public final class EndpointChoice {
     public static boolean mayHelpToWait(Upstream among, Pick pick, long nowNanos) {
         int unusable = 0;
         for (Endpoint endpoint : among.endpoints()) {
-            boolean otherVersion = pick.isVersionChosen() ? !pick.admits(endpoint) : among.balancer().keepsWaiting(endpoint, nowNanos);
- if (endpoint.state().health().disabled() || otherVersion) {
+            boolean otherVersion = pick.isVersionChosen()
+                    ? !pick.admits(endpoint)
+                    : among.balancer().keepsWaiting(endpoint, nowNanos);
+            if (endpoint.state().health().disabled() || otherVersion) {
                 // A person or a roll-out decided that, so it does not change in a moment.
                 unusable++;
             } else if (endpoint.state().health().ejection().mayBeRestarting(nowNanos)) {

@@ -45,7 +45,8 @@ public record Upstream(
         HealthSpec health,
         QueueSpec limits,
         RequestQueue queue,
-        RetryBudget retries, int levelsBelow) {
+        RetryBudget retries,
+        int levelsBelow) {
     /** For routes whose requests no application may get. */
     public static final Upstream NOBODY = new Upstream(
             RouteSpec.NOBODY,
@@ -58,12 +59,24 @@ public record Upstream(
             HealthSpec.DEFAULT,
             QueueSpec.DEFAULT,
             new RequestQueue(),
-            new RetryBudget(), 0);
+            new RetryBudget(),
+            0);
 
     /** The same upstream for a look ahead: its balancer's choices have no influence on real requests. */
     public Upstream copy() {
         return new Upstream(
-                name, endpoints, policy, balancer.copy(), connection, tls, counters, health, limits, queue, retries, levelsBelow);
+                name,
+                endpoints,
+                policy,
+                balancer.copy(),
+                connection,
+                tls,
+                counters,
+                health,
+                limits,
+                queue,
+                retries,
+                levelsBelow);
     }
 
     /** Whether an endpoint gets only so many requests at the same time. */
@@ -81,7 +94,8 @@ public record Upstream(
                                 endpoint.key().member(),
                                 endpoint.state().counters().backend(),
                                 endpoint.state().inFlight(),
-                                facts(endpoint)))
+                                facts(endpoint),
+                                endpoint.state().health().hasStopped(System.nanoTime())))
                         .toList());
     }
 

@@ -107,7 +107,8 @@ final class UpstreamPreviewTest {
                 HealthSpec.DEFAULT,
                 limits,
                 queue,
-                new RetryBudget(), 0);
+                new RetryBudget(),
+                0);
     }
 
     /** Part of the requests that each endpoint gets. */

@@ -41,7 +41,8 @@ final class Tables {
                         HealthSpec.DEFAULT,
                         QueueSpec.DEFAULT,
                         new RequestQueue(),
-                        new RetryBudget(), 0),
+                        new RetryBudget(),
+                        0),
                 new RequestCounters(upstream, "web", 1));
     }
 

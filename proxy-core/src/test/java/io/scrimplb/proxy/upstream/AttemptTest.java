@@ -70,7 +70,8 @@ final class AttemptTest {
                 HealthSpec.DEFAULT,
                 new QueueSpec(1, 10, Duration.ofMillis(1)),
                 queue,
-                new RetryBudget(), 0);
+                new RetryBudget(),
+                0);
     }
 
     private void waitsFor(Upstream upstream) {
