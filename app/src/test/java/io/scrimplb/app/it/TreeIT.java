@@ -1,6 +1,5 @@
 package io.scrimplb.app.it;
 
-import java.net.SocketException;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -35,6 +34,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -219,13 +219,13 @@ class TreeIT {
             server.setSoTimeout(30_000);
             String header = "PROXY UNKNOWN";
             while (header.equals("PROXY UNKNOWN")) {
-                
+
                 try (Socket accepted = server.accept()) {
                     header = HttpClientConnection.line(accepted.getInputStream());
                     accepted.getOutputStream().write('!');
                 } catch (SocketException reset) {
- // Health checks connect too, and close at once.
- }
+                    // Health checks connect too, and close at once.
+                }
             }
             assertThat(header).isEqualTo("PROXY TCP4 127.0.0.77 127.0.0.1 " + client.getLocalPort() + " " + port);
             assertThat(client.getInputStream().read()).isEqualTo('!');
@@ -337,7 +337,6 @@ class TreeIT {
 
         Waiting.routed(top.port(), "h2c.test", "modern");
         Waiting.routed(top.port(), "https.test", "modern");
-        
     }
 
     private void aChildDrainsWithoutALostRequest(Level top, Level leaf, Level secondLeaf) throws Exception {

@@ -75,7 +75,7 @@ public final class RequestPreview implements FilteredRequest {
     }
 
     private void pass() {
-        if (CdnLoop.detected(head), false) {
+        if (CdnLoop.detected(head, false)) {
             reply = LocalReply.LOOP_DETECTED;
             return;
         }
