@@ -25,6 +25,7 @@ final class AppArchitectureTest {
             "metrics",
             "acme",
             "health",
+            "federation",
             "accesslog",
             "doctor",
             "fleet",

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
@@ -103,6 +104,7 @@ record CompiledUpstream(
         long since = before == null ? now : before.sinceNanos;
         SlowStart slowStart = slowStart(wanted, before, now);
         List<Endpoint> endpoints = new ArrayList<>(specs.size());
+        int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
             EndpointState state = states.get(key);
@@ -117,7 +119,10 @@ record CompiledUpstream(
             state.health().member(spec.suspected(), spec.leaving());
             state.health().administered(spec.state());
             state.health().waiting(wanted.split().waits(spec.version()));
-            endpoints.add(new Endpoint(key, spec.weight(), state, spec.version()));
+            ChildSpec child = spec.child().orElse(null);
+            state.health().childReady(child == null || child.ready());
+            levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
+            endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child));
         }
         Optional<HealthCheckSpec> check = SpecValidator.healthCheck(wanted, problems);
         AtomicInteger cursor = before == null ? new AtomicInteger() : before.cursor;
@@ -125,7 +130,12 @@ record CompiledUpstream(
                 name,
                 List.copyOf(endpoints),
                 wanted.policy(),
-                Balancer.compile(wanted.policy(), wanted.split(), endpoints, cursor, shared.tokens()),
+                Balancer.compile(
+                        wanted.policy(),
+                        wanted.split(),
+                        endpoints,
+                        cursor,
+                        shared.tokens().above(levelsBelow)),
                 wanted.connection(),
                 tls(wanted, before, shared.tlsContexts(), contexts, problems),
                 before == null ? new ApplicationCounters(name, loops) : before.upstream.counters(),
@@ -135,7 +145,8 @@ record CompiledUpstream(
                         wanted.health().slowStart()),
                 wanted.queue(),
                 before == null ? new RequestQueue() : before.upstream.queue(),
-                before == null ? new RetryBudget() : before.upstream.retries());
+                before == null ? new RetryBudget() : before.upstream.retries(),
+                levelsBelow);
         return new CompiledUpstream(
                 wanted,
                 upstream,

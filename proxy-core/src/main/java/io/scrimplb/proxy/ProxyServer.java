@@ -150,7 +150,7 @@ public final class ProxyServer implements AutoCloseable {
                     staying.add(listener.name());
                 }
             }
-            ListenerHandle fresh = newHandle(listener.name());
+            ListenerHandle fresh = newHandle(listener);
             handles.put(fresh, listener);
             opening.put(listener, fresh);
         }
@@ -201,15 +201,18 @@ public final class ProxyServer implements AutoCloseable {
         return wanted.getClass() == open.getClass() ? wanted : open;
     }
 
-    private ListenerHandle newHandle(String name) {
+    private ListenerHandle newHandle(ListenerSpec spec) {
         return new ListenerHandle(
-                name,
+                spec.name(),
                 listenerCounters.computeIfAbsent(
-                        name, n -> new ListenerCounters(n, loops.loops().size())));
+                        spec.name(), n -> new ListenerCounters(n, loops.loops().size())),
+                spec.forParents().orElse(null));
     }
 
     private static boolean sameSocket(ListenerSpec wanted, ListenerSpec open) {
-        return open.getClass() == wanted.getClass() && open.address().equals(wanted.address());
+        return open.getClass() == wanted.getClass()
+                && open.address().equals(wanted.address())
+                && open.forParents().equals(wanted.forParents());
     }
 
     /** Endpoints that are put aside after failures. */
@@ -240,6 +243,11 @@ public final class ProxyServer implements AutoCloseable {
     /** The tunnels through which backends are reached. */
     public TunnelHub tunnels() {
         return tunnels;
+    }
+
+    /** Sets who may connect to the {@linkplain ListenerSpec#forParents listeners for parents}. At first nobody may. */
+    public void admitParents(TrustedNetworks parents) {
+        context.parents(parents);
     }
 
     /** The counters, for example for metrics. */

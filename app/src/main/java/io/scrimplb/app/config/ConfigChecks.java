@@ -16,6 +16,7 @@ import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.seed.address.PrivateAddresses;
+import java.net.InetAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,10 +33,16 @@ final class ConfigChecks {
     /** @param role the role in which the process starts; empty if it starts none */
     void check(Values root, Optional<Role> role) {
         role.ifPresent(wanted -> checkRole(root, wanted));
-        checkProvider(root);
+        checkProvider(root, ScrimpSchema.PROVIDER, ScrimpSchema.PROVIDER_CONFIG);
         checkAdmin(root, role);
         new SecretChecks(problems).check(root, role);
-        checkBindAddress(root);
+        checkBindAddress(
+                root,
+                ScrimpSchema.BIND_ADDRESS,
+                root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN));
+        root.find(ScrimpSchema.LOAD_BALANCER_CONFIG)
+                .flatMap(values -> values.find(LoadBalancerSchema.PARENTS))
+                .ifPresent(parents -> checkParents(root, parents));
         root.find(ScrimpSchema.ADVERTISE_ADDRESS)
                 .filter(address -> address.isAnyLocalAddress() || address.isMulticastAddress())
                 .ifPresent(address -> problems.add(
@@ -178,23 +185,34 @@ final class ConfigChecks {
         }
     }
 
-    private void checkProvider(Values root) {
-        boolean configured = root.has(ScrimpSchema.PROVIDER_CONFIG);
-        if (!root.has(ScrimpSchema.PROVIDER)) {
+    private void checkProvider(Values values, Key<String> type, Key<Values> settings) {
+        boolean configured = values.has(settings);
+        if (!values.has(type)) {
             if (configured) {
-                problems.add(root, ScrimpSchema.PROVIDER_CONFIG, "is set, but provider is not; set provider too");
+                problems.add(values, settings, "is set, but provider is not; set provider too");
             }
             return;
         }
-        if (!configured && root.is(ScrimpSchema.PROVIDER, provider -> !provider.equals("dummy"))) {
+        if (!configured && values.is(type, provider -> !provider.equals("dummy"))) {
             problems.add(
-                    root.origin(ScrimpSchema.PROVIDER),
-                    root.path(ScrimpSchema.PROVIDER_CONFIG),
-                    "is required by the provider " + root.need(ScrimpSchema.PROVIDER));
+                    values.origin(type), values.path(settings), "is required by the provider " + values.need(type));
         }
-        if (root.is(ScrimpSchema.PROVIDER, "manual"::equals)) {
-            root.find(ScrimpSchema.PROVIDER_CONFIG).ifPresent(this::checkManual);
+        if (values.is(type, "manual"::equals)) {
+            values.find(settings).ifPresent(this::checkManual);
         }
+    }
+
+    private void checkParents(Values root, Values parents) {
+        checkProvider(parents, ParentsSchema.PROVIDER, ParentsSchema.PROVIDER_CONFIG);
+        if (parents.is(ParentsSchema.PROVIDER, "dummy"::equals)) {
+            problems.add(
+                    parents, ParentsSchema.PROVIDER, "dummy finds no parents; use one of manual, file, s3, http, dns");
+        }
+        new SecretChecks(problems).checkParents(root, parents);
+        checkBindAddress(
+                parents,
+                ParentsSchema.BIND_ADDRESS,
+                parents.has(ParentsSchema.CLUSTER_SECRET) || parents.has(ParentsSchema.JOIN_TOKEN));
     }
 
     private void checkManual(Values config) {
@@ -230,15 +248,15 @@ final class ConfigChecks {
     }
 
     /** Without a secret, everybody who can reach the cluster port can join. */
-    private void checkBindAddress(Values root) {
-        if (root.has(ScrimpSchema.CLUSTER_SECRET) || root.has(ScrimpSchema.JOIN_TOKEN)) {
+    private void checkBindAddress(Values values, Key<InetAddress> key, boolean secured) {
+        if (secured) {
             return;
         }
-        root.find(ScrimpSchema.BIND_ADDRESS)
+        values.find(key)
                 .filter(address -> !address.isAnyLocalAddress() && !PrivateAddresses.isPrivate(address))
                 .ifPresent(address -> problems.add(
-                        root,
-                        ScrimpSchema.BIND_ADDRESS,
+                        values,
+                        key,
                         address.getHostAddress()
                                 + " is a public address, and without a cluster secret anybody could join: set"
                                 + " cluster-secret ('scrimp secret' prints one), or use a private address, such as"

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -22,6 +23,7 @@ import java.util.OptionalLong;
  * @param tlsEngine TLS implementation
  * @param trustedProxies proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
  * @param staticBackends applications on machines without a backend process; their names are unique
+ * @param parents load balancers one level up in a tree; empty for none
  */
 public record LoadBalancerConfig(
         Duration pushPeriod,
@@ -38,7 +40,8 @@ public record LoadBalancerConfig(
         Timeouts timeouts,
         AccessLogConfig accessLog,
         AlertConfig alerts,
-        StoreConfig store) {
+        StoreConfig store,
+        Optional<ParentsConfig> parents) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);

@@ -7,6 +7,7 @@ import io.scrimplb.app.rollout.VersionRange;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -37,7 +38,7 @@ final class OfferValidator {
     private static final int MAX_LISTED = 3;
 
     private static final int MIN_WEIGHT = 1;
-    private static final int MAX_WEIGHT = 1_000;
+    static final int MAX_WEIGHT = 1_000;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final Pattern DOMAIN = Pattern.compile(
             "\\*|(?=.{1,253}$)(\\*\\.)?[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*"
@@ -92,18 +93,21 @@ final class OfferValidator {
                     + (LeasedApplication.isId(source) ? "address" : "advertise-address")
                     + " or application-port there");
         }
+        Branch branch = application.branch();
         return offer(
                 source,
                 application.protocol(),
                 endpoint == null || connection.isEmpty() || settings.isEmpty() ? List.of() : List.of(endpoint),
                 request,
                 new Offer.Terms(
-                        weight(application.weight()),
+                        branch == null ? weight(application.weight()) : branch.weight(),
                         ApplicationVersion.of(application.name(), application.version()),
                         ranges(application.options()),
                         connection.orElse(ConnectionTerms.DEFAULT),
                         settings,
-                        own),
+                        own,
+                        application.listenPort(),
+                        branch),
                 refusals);
     }
 
@@ -134,7 +138,9 @@ final class OfferValidator {
                         ranges(application.options()),
                         connection.orElse(ConnectionTerms.DEFAULT),
                         settings,
-                        own),
+                        own,
+                        application.listenPort(),
+                        null),
                 refusals);
     }
 
@@ -237,7 +243,8 @@ final class OfferValidator {
                 routes,
                 request.rights(),
                 terms,
-                List.copyOf(refusals));
+                List.copyOf(refusals),
+                List.of());
     }
 
     private static String asks(Request request, int asked, int port) {

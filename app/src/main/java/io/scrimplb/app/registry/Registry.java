@@ -107,6 +107,7 @@ public final class Registry {
     public ViewOutcome view(ClusterView view) {
         boolean firstView = !viewed;
         viewed = true;
+        intake.view(view);
         // The backends of an earlier run show who owns which names, so nobody has to wait.
         if (firstView && !leasesRestored && members.away().isEmpty()) {
             limitedWaitEnd = Optional.of(clock.instant().plus(LIMITED_WAIT));
@@ -340,6 +341,12 @@ public final class Registry {
     public SortedSet<String> certificateHosts() {
         refresh();
         return table.certificateHosts();
+    }
+
+    /** What the spec serves, for the parents in a tree. */
+    public List<ServedApplication> served() {
+        refresh();
+        return table.served(policy);
     }
 
     /** Problems that a person has to fix. */

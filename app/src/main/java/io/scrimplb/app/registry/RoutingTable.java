@@ -21,6 +21,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What follows from the present members and their offers: the spec, the problems, and the hosts that need certificates.
@@ -37,6 +38,9 @@ final class RoutingTable {
     private final ProblemFinder problemFinder = new ProblemFinder();
 
     private OperatorDecisions decisions = OperatorDecisions.NONE;
+    /** Null until somebody asks, which only a child in a tree does. */
+    private @Nullable List<ServedApplication> served;
+
     private long revision;
     private ProxySpec spec = ProxySpec.empty();
     private List<Problem> problems = List.of();
@@ -98,6 +102,15 @@ final class RoutingTable {
                 rememberFor);
     }
 
+    /** As {@link Registry#served}. */
+    List<ServedApplication> served(RegistryPolicy policy) {
+        if (served == null) {
+            served = ServedApplications.of(
+                    spec, applications.applications(), policy.claims().defaults(), decisions);
+        }
+        return served;
+    }
+
     SortedSet<String> certificateHosts() {
         return certificateHosts;
     }
@@ -117,6 +130,7 @@ final class RoutingTable {
     /** @param limitedWait whether members with join tokens get nothing yet */
     void update(RegistryPolicy policy, TlsMaterial material, boolean limitedWait, Instant now) {
         List<ProblemFinder.Finding> findings = new ArrayList<>();
+        served = null;
         followAwayBackends(findings, now);
         applications
                 .refusals()

@@ -4,10 +4,12 @@ import io.scrimplb.app.certificates.TlsMaterial;
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
@@ -210,7 +212,10 @@ final class SpecDerivation {
         boolean http = protocol != ApplicationProtocol.TCP && protocol != ApplicationProtocol.TLS;
         Optional<MaintenanceSpec> maintenance = decisions.maintenance(application.name());
         List<EndpointSpec> endpoints = new ArrayList<>();
-        for (Offer offer : application.servingOffers()) {
+        List<Offer> serving = application.servingOffers();
+        double scale = weightScale(application.name(), serving);
+        for (Offer offer : serving) {
+            Branch branch = offer.terms().branch();
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 ListenerSpec listener = listeners.get(endpoint.getPort());
                 if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
@@ -225,14 +230,16 @@ final class SpecDerivation {
                 endpoints.add(new EndpointSpec(
                         offer.source(),
                         endpoint,
-                        decisions.weight(application.name(), offer, endpoint),
-                        suspected.contains(offer.source()),
+                        (int) Math.max(1, Math.round(scale * decisions.weight(application.name(), offer, endpoint))),
+                        suspected.contains(offer.source())
+                                || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
                         // Connections that are not HTTP cannot get a message. They are closed at once.
                         maintenance.isPresent() && !http
                                 ? AdminState.DISABLED
                                 : decisions.state(application.name(), offer, endpoint),
-                        offer.terms().version().text()));
+                        offer.terms().version().text(),
+                        Optional.ofNullable(branch).map(SpecDerivation::child)));
             }
         }
         endpoints.sort(ENDPOINT_ORDER);
@@ -270,6 +277,23 @@ final class SpecDerivation {
                 settings.queue(),
                 filters,
                 application.plan().split());
+    }
+
+    private static ChildSpec child(Branch branch) {
+        return new ChildSpec(branch.endpoints(), branch.path().size(), branch.state() != Branch.State.STOPPED);
+    }
+
+    /** The weights of children are sums. All weights shrink alike until the largest one is in the proxy's range. */
+    private double weightScale(String application, List<Offer> serving) {
+        int largest = OfferValidator.MAX_WEIGHT;
+        for (Offer offer : serving) {
+            if (offer.isChild() && !offer.endpoints().isEmpty()) {
+                largest = Math.max(
+                        largest,
+                        decisions.weight(application, offer, offer.endpoints().get(0)));
+            }
+        }
+        return (double) OfferValidator.MAX_WEIGHT / largest;
     }
 
     /** Only checks notice that a server without a backend process has stopped. */

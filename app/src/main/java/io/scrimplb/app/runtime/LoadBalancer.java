@@ -16,6 +16,7 @@ import io.scrimplb.app.certificates.CertificateFileWatcher;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.condition.MemberConditions;
 import io.scrimplb.app.config.LoadedConfig;
+import io.scrimplb.app.config.ParentsConfig;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.console.ConsoleFiles;
@@ -91,6 +92,7 @@ public final class LoadBalancer implements RunningRole {
     private final ClusterPresence cluster = new ClusterPresence();
     private final FleetMonitor fleet;
     private final LoadBalancerDoctor doctor = new LoadBalancerDoctor(cluster);
+    private final @Nullable Parents parents;
     private @Nullable AdminServer admin;
     private volatile Optional<AcmeService> acme = Optional.empty();
     private volatile boolean released;
@@ -118,9 +120,14 @@ public final class LoadBalancer implements RunningRole {
                 ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, Set.of(), SharedConfig.EMPTY),
                 Clock.systemUTC(),
                 certificates.material());
+        ParentsConfig above = loaded.config().loadBalancer().parents().orElse(null);
+        this.parents = above == null
+                ? null
+                : new Parents(above, proxy, registry, certificates.material().fallback(), savedBackends.directory());
         this.control = new ControlLoop(
                 registry,
-                new ControlResults(proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster),
+                new ControlResults(
+                        proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents),
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         this.tunnels = new TunnelledBackends(proxy, control);
@@ -210,6 +217,9 @@ public final class LoadBalancer implements RunningRole {
         List<SavedBackend> saved = savedBackends.open();
         List<LeasedApplication> leased = leases.open();
         rollouts.open(joined);
+        if (parents != null) {
+            parents.join(joined, listen.address());
+        }
         if (own.isEmpty() && saved.isEmpty() && leased.isEmpty()) {
             // Clients wait for the first answers of the backends instead of getting 503.
             proxy.letWait();
@@ -257,6 +267,7 @@ public final class LoadBalancer implements RunningRole {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
         problems.addAll(tunnels.problems());
         problems.addAll(fleet.problems());
+        problems.addAll(parents == null ? List.of() : parents.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
     }
 
@@ -319,6 +330,9 @@ public final class LoadBalancer implements RunningRole {
     /** Returns whether it was the only load balancer. */
     private boolean leaveCluster() {
         readiness.draining();
+        if (parents != null) {
+            parents.leave();
+        }
         // Before leaving the cluster, so that other load balancers take over the orders.
         acme.ifPresent(AcmeService::close);
         // Before leaving the cluster, so that the proxy keeps its routes for requests in flight.
@@ -346,6 +360,9 @@ public final class LoadBalancer implements RunningRole {
         config.close();
         acme.ifPresent(AcmeService::close);
         control.close();
+        if (parents != null) {
+            parents.close();
+        }
         cluster.close();
         tunnels.close();
         AdminServer server = admin;

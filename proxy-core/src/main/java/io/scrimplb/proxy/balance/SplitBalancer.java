@@ -164,6 +164,10 @@ final class SplitBalancer implements Balancer {
 
     @Override
     public @Nullable Endpoint pick(Pick pick) {
+        if (pick.isVersionChosen()) {
+            Endpoint chosen = first(serving, pick);
+            return chosen == null ? first(waiting, pick) : chosen;
+        }
         Balancer asked = pick.version() == null ? null : pinned.get(pick.version());
         if (asked != null) {
             // No other version steps in for one that runs: whoever tests it must see its failures.
@@ -185,6 +189,16 @@ final class SplitBalancer implements Balancer {
         }
         Group standIn = standIn(pick.nowNanos());
         return standIn == null ? best : better(best, standIn.balancer().pick(pick), pick);
+    }
+
+    private static @Nullable Endpoint first(Group[] groups, Pick pick) {
+        for (Group group : groups) {
+            Endpoint found = group.balancer().pick(pick);
+            if (found != null) {
+                return found;
+            }
+        }
+        return null;
     }
 
     /** Null if all groups wait. */

@@ -85,7 +85,7 @@ final class RequestPassage implements FilteredRequest {
     }
 
     private boolean mayBegin() {
-        if (CdnLoop.detected(head())) {
+        if (CdnLoop.detected(head(), fromParent())) {
             reply = LocalReply.LOOP_DETECTED;
             return false;
         }
@@ -129,7 +129,7 @@ final class RequestPassage implements FilteredRequest {
         Route found = router.find(head(), stream().listener(), snapshot());
         route = found;
         if (found == null) {
-            reply = router.reply();
+            reply = fromParent() ? Declined.UNTOUCHED.mark(router.reply()) : router.reply();
             return false;
         }
         FilterChain filters = found.filters();
@@ -173,13 +173,18 @@ final class RequestPassage implements FilteredRequest {
     public InetAddress client() {
         return ForwardedClient.of(
                 head(),
-                trusted ? snapshot().trusted() : TrustedNetworks.NONE,
+                trusted ? snapshot().trusted(stream().listener()) : TrustedNetworks.NONE,
                 stream().peer().inet());
     }
 
     @Override
     public boolean trusted() {
         return trusted;
+    }
+
+    @Override
+    public boolean fromParent() {
+        return stream().listener().forParents();
     }
 
     @Override

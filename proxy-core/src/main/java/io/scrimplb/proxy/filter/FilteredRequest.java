@@ -16,6 +16,11 @@ public interface FilteredRequest {
     /** Whether the peer is a trusted proxy, so that the request's forwarding headers count. */
     boolean trusted();
 
+    /** Whether a parent in a tree of load balancers sent the request. */
+    default boolean fromParent() {
+        return false;
+    }
+
     /** Whether the request came over TLS. */
     boolean secure();
 

@@ -18,6 +18,8 @@ public final class EndpointHealth {
     private volatile boolean outOfService;
     private volatile boolean ready = true;
     private volatile boolean waiting;
+    private boolean readyInSpec = true;
+    private boolean readyReported = true;
     private boolean leavingInSpec;
     private boolean leavingReported;
     private boolean drainingReported;
@@ -47,9 +49,17 @@ public final class EndpointHealth {
         leavingReported = isLeaving;
         leaving = leavingInSpec || leavingReported;
         drainingReported = isDraining;
-        ready = isReady;
+        readyReported = isReady;
+        ready = readyInSpec && readyReported;
         note(EndpointFact.LEAVING, leaving);
         noteService();
+        note(EndpointFact.UNHEALTHY, !ready);
+    }
+
+    /** Sets whether a child has an endpoint that runs, as in the last spec. */
+    public synchronized void childReady(boolean isReady) {
+        readyInSpec = isReady;
+        ready = readyInSpec && readyReported;
         note(EndpointFact.UNHEALTHY, !ready);
     }
 

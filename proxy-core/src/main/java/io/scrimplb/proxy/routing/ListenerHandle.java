@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.routing;
 
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A listener as its connections know it. Outlives swaps and the listener itself. Snapshots use it as a key, by identity. Any
@@ -15,10 +16,18 @@ public final class ListenerHandle {
 
     private final String name;
     private final ListenerCounters counters;
+    private final @Nullable String version;
     private volatile boolean retired;
     private long retiredNanos;
 
+    /** A listener for clients. */
     public ListenerHandle(String name, ListenerCounters counters) {
+        this(name, counters, null);
+    }
+
+    /** @param version as in {@link #version} */
+    public ListenerHandle(String name, ListenerCounters counters, @Nullable String version) {
+        this.version = version;
         this.name = name;
         this.counters = counters;
     }
@@ -29,6 +38,16 @@ public final class ListenerHandle {
 
     public ListenerCounters counters() {
         return counters;
+    }
+
+    /** Whether it serves the parents in a tree of load balancers, and no clients. */
+    public boolean forParents() {
+        return version != null;
+    }
+
+    /** The version of the endpoints that parents reach here; null if it serves clients. */
+    public @Nullable String version() {
+        return version;
     }
 
     /** Whether the listener was closed. Its connections close as soon as nothing is in flight. */

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.spec;
 
 import java.net.InetSocketAddress;
+import java.util.Optional;
 
 /**
  * One address of an upstream. Upstream, address and member are its identity: while they stay the same, its state, such as the
@@ -14,6 +15,7 @@ import java.net.InetSocketAddress;
  * @param leaving whether the member is about to leave. The endpoint is then used only if there is no other one
  * @param state what the operator decided about it
  * @param version of the application there, for {@link SplitSpec}; empty if it has none
+ * @param child what is behind it if it is another load balancer; empty for an application
  */
 public record EndpointSpec(
         String member,
@@ -22,9 +24,22 @@ public record EndpointSpec(
         boolean suspected,
         boolean leaving,
         AdminState state,
-        String version) {
+        String version,
+        Optional<ChildSpec> child) {
     /** The member of endpoints that the load balancer's own configuration names. */
     public static final String STATIC_MEMBER = "static";
+
+    /** An endpoint that is the application itself. */
+    public EndpointSpec(
+            String member,
+            InetSocketAddress address,
+            int weight,
+            boolean suspected,
+            boolean leaving,
+            AdminState state,
+            String version) {
+        this(member, address, weight, suspected, leaving, state, version, Optional.empty());
+    }
 
     /** An enabled endpoint whose member stays. */
     public EndpointSpec(String member, InetSocketAddress address, int weight, boolean suspected) {

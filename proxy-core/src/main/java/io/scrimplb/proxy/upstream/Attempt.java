@@ -53,6 +53,8 @@ public final class Attempt {
     /** Whether the request has had its turn in the queue. */
     private boolean hasQueued;
 
+    private boolean childExpectsEndpoint;
+
     private final SentRequest sent = new SentRequest();
 
     /** @param trials gets the endpoints that are put aside */
@@ -65,6 +67,11 @@ public final class Attempt {
     public void of(Upstream among) {
         upstream = among;
         pick.limit(among.limits().maxInFlight());
+    }
+
+    /** Limits the attempts to the version that a parent has chosen; null for any. */
+    public void only(@Nullable String version) {
+        pick.only(version);
     }
 
     /** Sets who sent the request. */
@@ -92,7 +99,7 @@ public final class Attempt {
      */
     public boolean waitForEndpoint(Runnable look) {
         Upstream among = upstream;
-        if (among == null || sent.isUnanswered() || !EndpointChoice.mayHelpToWait(among, pick.tried(), loop.now())) {
+        if (among == null || !mayHelpToWait()) {
             return false;
         }
         if (isWaiting()) {
@@ -106,6 +113,29 @@ public final class Attempt {
                 among.queue().enter(loop, look, sender, place, among.limits().maxWaiting());
         place = taken == null ? place : taken;
         return taken != null;
+    }
+
+    /** Whether an endpoint may soon take the request, after {@link #next} has found none. */
+    public boolean mayHelpToWait() {
+        return upstream != null
+                && !sent.isUnanswered()
+                && (childExpectsEndpoint || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
+    }
+
+    /** Whether an endpoint got the request and did not answer it. */
+    public boolean isUnanswered() {
+        return sent.isUnanswered();
+    }
+
+    /**
+     * Ends the current attempt, because its endpoint is a child that has given the request back untouched. Wakes nobody in the
+     * queue: they would be given back too, and wake each other without a pause.
+     *
+     * @param soon whether the child expects to have an endpoint soon
+     */
+    public void declined(boolean soon) {
+        childExpectsEndpoint |= soon;
+        end(Outcome.ABANDONED, false);
     }
 
     public boolean isWaiting() {
@@ -164,8 +194,7 @@ public final class Attempt {
         }
         pick.at(loop.now());
         Endpoint endpoint = pick(among);
-        while (endpoint != null
-                && endpoint.state().attemptBegun() > among.limits().maxInFlight()) {
+        while (endpoint != null && endpoint.state().attemptBegun() > pick.capacity(endpoint)) {
             // Another event loop was quicker.
             endpoint.state().attemptEnded();
             endpoint = pick(among);
@@ -324,13 +353,17 @@ public final class Attempt {
 
     /** Ends the current attempt, if there is one. Only the first outcome counts. */
     public void end(Outcome outcome) {
+        end(outcome, true);
+    }
+
+    private void end(Outcome outcome, boolean wake) {
         Endpoint endpoint = current;
         if (endpoint != null) {
             current = null;
             pick.release(endpoint.state());
             endpoint.state().attemptEnded();
             Upstream of = upstream;
-            if (of != null && of.isLimited()) {
+            if (wake && of != null && of.isLimited()) {
                 // Those in front may wait for another endpoint, which is theirs.
                 of.queue().wake(of.balancer().binds() ? Integer.MAX_VALUE : 1);
             }
@@ -368,6 +401,7 @@ public final class Attempt {
         place = null;
         client = null;
         hasQueued = false;
+        childExpectsEndpoint = false;
         sent.reset();
     }
 }
