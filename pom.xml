@@ -31,6 +31,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <semver4j.version>6.0.0</semver4j.version>
+    <dnsjava.version>3.6.3</dnsjava.version>
     <jspecify.version>1.0.1</jspecify.version>
     <acme4j.version>4.0.0</acme4j.version>
     <awssdk.version>2.57.8</awssdk.version>
@@ -250,6 +251,11 @@
         <groupId>info.picocli</groupId>
         <artifactId>picocli</artifactId>
         <version>${picocli.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dnsjava</groupId>
+        <artifactId>dnsjava</artifactId>
+        <version>${dnsjava.version}</version>
       </dependency>
       <dependency>
         <groupId>org.semver4j</groupId>

@@ -40,6 +40,10 @@
       <artifactId>picocli</artifactId>
     </dependency>
     <dependency>
+      <groupId>dnsjava</groupId>
+      <artifactId>dnsjava</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.semver4j</groupId>
       <artifactId>semver4j</artifactId>
     </dependency>
@@ -173,6 +177,21 @@
                     <exclude>*.xsd</exclude>
                     <exclude>schema/**</exclude>
                     <exclude>*.sh</exclude>
+                  </excludes>
+                </filter>
+                <filter>
+                  <!-- Only its wire format is used. Its services would offer it to the JVM as the resolver of all names. -->
+                  <artifact>dnsjava:dnsjava</artifact>
+                  <excludes>
+                    <exclude>META-INF/services/**</exclude>
+                    <exclude>META-INF/versions/**</exclude>
+                    <exclude>messages.properties</exclude>
+                    <exclude>org/xbill/DNS/config/**</exclude>
+                    <exclude>org/xbill/DNS/dnssec/**</exclude>
+                    <exclude>org/xbill/DNS/hosts/**</exclude>
+                    <exclude>org/xbill/DNS/lookup/**</exclude>
+                    <exclude>org/xbill/DNS/spi/**</exclude>
+                    <exclude>org/xbill/DNS/tools/**</exclude>
                   </excludes>
                 </filter>
                 <filter>

@@ -8,6 +8,7 @@ final class AppArchitectureTest {
     private static final PackageTable PACKAGES = new PackageTable(
             "io.scrimplb.app",
             "state",
+            "program",
             "certificates",
             "rollout",
             "config.schema",
@@ -20,6 +21,9 @@ final class AppArchitectureTest {
             "rollout.service",
             "condition",
             "metrics",
+            "dns.update",
+            "dns",
+            "vip",
             "acme",
             "health",
             "accesslog",
@@ -41,8 +45,9 @@ final class AppArchitectureTest {
     }
 
     @Test
-    void onlyTheAdminAddressAndTheHandoverUseNettyAndNobodyUsesJGroups() {
-        PACKAGES.checkUsers("io.netty..", "admin", "handover");
+    void onlyServersAndTheHandoverUseNettyAndNobodyUsesJGroups() {
+        PACKAGES.checkUsers("io.netty..", "admin", "dns", "handover");
+        PACKAGES.checkUsers("org.xbill..", "dns", "dns.update");
         PACKAGES.checkUsers("org.jgroups..");
     }
 }

@@ -247,6 +247,8 @@ final class ConfigChecks {
 
     private void checkLoadBalancer(Values values) {
         new TlsChecks(problems).check(values);
+        values.find(DnsSchema.DNS).ifPresent(dns -> DnsSchema.check(dns, problems));
+        values.find(VirtualIpSchema.VIRTUAL_IP).ifPresent(address -> VirtualIpSchema.check(address, problems));
         if (values.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
             problems.add(
                     values,

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
@@ -37,6 +38,8 @@ public record LoadBalancerConfig(
         Limits limits,
         Timeouts timeouts,
         AccessLogConfig accessLog,
+        DnsConfig dns,
+        Optional<VirtualIpConfig> virtualIp,
         AlertConfig alerts) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);

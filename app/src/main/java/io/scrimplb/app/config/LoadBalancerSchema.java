@@ -256,6 +256,8 @@ final class LoadBalancerSchema {
                 TIMEOUTS,
                 ACCESS_LOG,
                 ALERTS,
+                DnsSchema.DNS,
+                VirtualIpSchema.VIRTUAL_IP,
                 GENERATOR,
                 GENERATOR_TARGET,
                 GENERATOR_STDOUT));
@@ -320,6 +322,8 @@ final class LoadBalancerSchema {
                         accessLog.need(TARGET),
                         accessLog.find(MAX_SIZE).orElse(0L),
                         accessLog.need(KEEP)),
+                values.find(DnsSchema.DNS).map(DnsSchema::toConfig).orElse(DnsConfig.NONE),
+                values.find(VirtualIpSchema.VIRTUAL_IP).map(VirtualIpSchema::toConfig),
                 AlertSchema.toConfig(values.need(ALERTS)));
     }
 

@@ -41,5 +41,14 @@ public final class AppMetricNames {
     /** Counter: connections that were closed because too much waited for slow clients and applications. */
     public static final String STALLED_CLOSED = "scrimp_stalled_connections_closed_total";
 
+    /** Counter; label {@code result}. */
+    public static final String DNS_QUERIES = "scrimp_dns_queries_total";
+
+    /** Gauge: addresses of load balancers that DNS hands out. */
+    public static final String DNS_ADDRESSES = "scrimp_dns_addresses";
+
+    /** Gauge: 1 on the load balancer that holds the virtual IP, 0 on those that wait for it. */
+    public static final String VIRTUAL_IP_HELD = "scrimp_virtual_ip_held";
+
     private AppMetricNames() {}
 }

@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -178,6 +179,29 @@ public final class Metrics implements AutoCloseable {
                         closed,
                         source -> source.get().doubleValue())
                 .description("Connections that were closed because too many bytes waited for slow clients.")
+                .register(registry));
+    }
+
+    /** Adds the queries of the name server, by their result. */
+    public void dnsQueries(Map<String, LongAdder> counts) {
+        heldSources.add(counts);
+        counts.forEach((result, count) -> add(registry -> FunctionCounter.builder(AppMetricNames.DNS_QUERIES, count, LongAdder::sum)
+                .description("DNS queries.")
+                .tag("result", result)
+                .register(registry)));
+    }
+
+    /** Adds the number of addresses in DNS. It is asked for at each scrape, on any thread. */
+    public void dnsAddresses(Supplier<Number> count) {
+        add(registry -> Gauge.builder(AppMetricNames.DNS_ADDRESSES, count)
+                .description("Addresses of load balancers that DNS hands out.")
+                .register(registry));
+    }
+
+    /** Adds whether this load balancer holds its virtual IP. It is asked at each scrape, on any thread. */
+    public void virtualIp(BooleanSupplier held) {
+        add(registry -> Gauge.builder(AppMetricNames.VIRTUAL_IP_HELD, () -> held.getAsBoolean() ? 1 : 0)
+                .description("1 on the load balancer that holds the virtual IP, 0 on those that wait for it.")
                 .register(registry));
     }
 

@@ -185,7 +185,7 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
             staticApplications();
             updatePolicy();
             log.info("configuration reloaded; changes of the cluster, the provider, the admin address, acme,"
-                    + " state-dir, the transport, the tls-engine or the access log's format need a restart");
+                    + " dns, virtual-ip, state-dir, the transport, the tls-engine or the access log's format need a restart");
             return List.of();
         } catch (ConfigException e) {
             for (ConfigProblem problem : e.problems()) {

@@ -88,6 +88,7 @@ public final class LoadBalancer implements RunningRole {
     private final Readiness readiness;
     private final ClusterPresence cluster = new ClusterPresence();
     private final FleetMonitor fleet;
+    private final EntryPoints entries;
     private final LoadBalancerDoctor doctor = new LoadBalancerDoctor(cluster);
     private @Nullable AdminServer admin;
     private volatile Optional<AcmeService> acme = Optional.empty();
@@ -135,6 +136,7 @@ public final class LoadBalancer implements RunningRole {
                 () -> delivery.notReady(acme),
                 this::cannotServe,
                 System::nanoTime);
+        this.entries = new EntryPoints(loaded.config().loadBalancer(), state, readiness, metrics);
         this.store = EmbeddedStore.start(state, config, Clock.systemUTC());
         this.storeProblems = new StoreProblems(store, Clock.systemUTC());
         store.listen(config::use);
@@ -191,6 +193,7 @@ public final class LoadBalancer implements RunningRole {
                 new ArrayList<>(List.of(control, conditions, checks, leases, rollouts, store, doctor.outside()));
         parts.addAll(fleet.parts());
         acme.ifPresent(parts::add);
+        parts.add(entries);
         cluster.join(loaded, new ClusterEvents(parts), this::forbidOwnAddresses);
         Membership joined = cluster.joined();
         acme.ifPresent(service -> service.connect(joined));
@@ -200,6 +203,7 @@ public final class LoadBalancer implements RunningRole {
         leases.connect(joined, cluster.address().getAddress());
         certificateFiles.follow(ConfigMapper.files(loaded.config().loadBalancer()));
         metrics.membership(joined::stats);
+        entries.start(joined);
         beforeServing.run();
         List<StaticApplication> own = config.staticApplications();
         List<SavedBackend> saved = savedBackends.open();
@@ -251,6 +255,7 @@ public final class LoadBalancer implements RunningRole {
     private AdminStatus adminStatus() {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
         problems.addAll(fleet.problems());
+        problems.addAll(entries.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
     }
 
@@ -264,6 +269,11 @@ public final class LoadBalancer implements RunningRole {
     /** This member's address in the cluster. */
     public InetSocketAddress clusterAddress() {
         return cluster.address();
+    }
+
+    /** Takes a load balancer out of the DNS answers of the cluster; see {@link io.scrimplb.app.dns.DnsService#leaveOut}. */
+    public void leaveOutOfDns(String memberId, Duration time) {
+        entries.leaveOutOfDns(memberId, time);
     }
 
     /** Bound addresses of the listeners, by name. */
@@ -300,6 +310,7 @@ public final class LoadBalancer implements RunningRole {
      */
     @Override
     public boolean drain() {
+        entries.leave();
         boolean only = !released && leaveCluster();
         Duration limit = config.loaded().config().loadBalancer().timeouts().drain();
         log.info("draining: {} in flight, at most {} s", proxy.activeExchanges(), limit.toSeconds());
@@ -312,7 +323,6 @@ public final class LoadBalancer implements RunningRole {
 
     /** Returns whether it was the only load balancer. */
     private boolean leaveCluster() {
-        readiness.draining();
         // Before leaving the cluster, so that other load balancers take over the orders.
         acme.ifPresent(AcmeService::close);
         // Before leaving the cluster, so that the proxy keeps its routes for requests in flight.
@@ -334,6 +344,7 @@ public final class LoadBalancer implements RunningRole {
      */
     void release() {
         released = true;
+        entries.bequeath();
         readiness.draining();
         fleet.close();
         config.close();
@@ -354,6 +365,7 @@ public final class LoadBalancer implements RunningRole {
 
     @Override
     public void close() {
+        entries.close();
         release();
         proxy.handover().closeUnused();
         proxy.close();

@@ -133,6 +133,21 @@ final class Fabric implements AutoCloseable {
         ip("-n", name(host), "link", "set", "eth0", "up");
     }
 
+    /** Cuts a host off behind its cable, so that it does not notice. */
+    void isolate(String host) throws IOException, InterruptedException {
+        ip("-n", name("sw"), "link", "set", host, "nomaster");
+    }
+
+    /** Undoes {@link #isolate}. */
+    void reconnect(String host) throws IOException, InterruptedException {
+        ip("-n", name("sw"), "link", "set", host, "master", "br0");
+    }
+
+    /** Whether a host has an address now. */
+    boolean has(String host, String address) throws IOException, InterruptedException {
+        return !output(host, "ip", "-oneline", "address", "show", "to", address).isBlank();
+    }
+
     /** What runs a command on a host. */
     List<String> on(String host) {
         return List.of("ip", "netns", "exec", name(host));

@@ -150,7 +150,8 @@ final class Rig implements AfterEachCallback {
         return launch(program + " " + String.join(" ", arguments), command, directory, environment);
     }
 
-    private static Path find(String program, String debianPackage) {
+    /** Where a program is; without it the test is skipped, but never in a build that counts. */
+    static Path find(String program, String debianPackage) {
         // Servers are in sbin, which is not in everybody's path.
         String path = System.getenv().getOrDefault("PATH", "") + File.pathSeparator + "/usr/sbin";
         for (String directory : path.split(File.pathSeparator)) {

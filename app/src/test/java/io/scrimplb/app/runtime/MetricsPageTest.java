@@ -40,6 +40,9 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -93,6 +96,10 @@ class MetricsPageTest {
         metrics.maintenance(() -> List.of("blog"));
         metrics.members(role -> 1);
         metrics.shared(() -> 1, () -> 1);
+        metrics.dnsQueries(Stream.of("answered", "nxdomain", "servfail", "refused", "malformed", "limited")
+                .collect(Collectors.toMap(result -> result, result -> new LongAdder())));
+        metrics.dnsAddresses(() -> 1);
+        metrics.virtualIp(() -> true);
         metrics.buffers(() -> 1, () -> 1, () -> 1);
         for (Role role : Role.values()) {
             for (MemberEvent event : MemberEvent.values()) {

@@ -1,0 +1,277 @@
+package io.scrimplb.app.config;
+
+import io.scrimplb.app.config.schema.BadValueException;
+import io.scrimplb.app.config.schema.HostPort;
+import io.scrimplb.app.config.schema.Key;
+import io.scrimplb.app.config.schema.NetworkTypes;
+import io.scrimplb.app.config.schema.ProblemList;
+import io.scrimplb.app.config.schema.QuotedText;
+import io.scrimplb.app.config.schema.ScalarTypes;
+import io.scrimplb.app.config.schema.ValueType.ListType;
+import io.scrimplb.app.config.schema.ValueType.ObjectType;
+import io.scrimplb.app.config.schema.ValueType.ScalarType;
+import io.scrimplb.app.config.schema.Values;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Base64;
+import java.util.List;
+import java.util.Locale;
+
+/** The keys of {@code dns}. */
+final class DnsSchema {
+    /** Leaves room for the names that are made from it, such as hostmaster.ZONE. */
+    private static final int MAX_ZONE_CHARACTERS = 240;
+
+    private static final int MAX_PUBLIC_ADDRESSES = 8;
+
+    static final ScalarType<InetAddress> REACHABLE = new ScalarType<>("address", text -> {
+        InetAddress address = NetworkTypes.ADDRESS.parse(text);
+        if (address.isAnyLocalAddress() || address.isMulticastAddress()) {
+            throw new BadValueException("clients cannot connect to " + QuotedText.quote(text));
+        }
+        return address;
+    });
+
+    private static final ScalarType<InetSocketAddress> IP_PORT = new ScalarType<>("address:port", text -> {
+        HostPort written = NetworkTypes.HOST_PORT.parse(text);
+        return new InetSocketAddress(NetworkTypes.ADDRESS.parse(written.host()), written.port());
+    });
+
+    /** The messages of these two types do not quote the value. */
+    private static final ScalarType<String> BASE64 = new ScalarType<>("Base64", text -> {
+        try {
+            if (Base64.getDecoder().decode(text).length > 0) {
+                return text;
+            }
+            throw new BadValueException("is empty");
+        } catch (IllegalArgumentException e) {
+            throw new BadValueException("must be Base64, as in the configuration of the name server");
+        }
+    });
+
+    private static final ScalarType<String> BEARER = new ScalarType<>("text", text -> {
+        if (!text.matches("[!-~]+")) {
+            throw new BadValueException("must be a token without spaces or line breaks");
+        }
+        return text;
+    });
+
+    private enum Provider {
+        RFC2136,
+        DIGITALOCEAN,
+        HETZNER,
+        COMMAND
+    }
+
+    private enum Algorithm {
+        HMAC_SHA256,
+        HMAC_SHA384,
+        HMAC_SHA512
+    }
+
+    static final Key<String> ZONE = Key.of(
+            "zone",
+            NetworkTypes.EXACT_DOMAIN,
+            "The name that leads to the load balancers, such as lb.example.com. Required with address or update.");
+    static final Key<InetSocketAddress> ADDRESS = Key.of(
+            "address", IP_PORT, "Where this load balancer answers queries by UDP and TCP, such as 0.0.0.0:53.");
+    static final Key<Duration> TTL = Key.of(
+                    "ttl",
+                    ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
+                    "How long resolvers may keep an answer.")
+            .defaultsTo("10s");
+    static final Key<List<String>> NAMES = Key.of(
+            "names",
+            new ListType<>("domains", NetworkTypes.DOMAIN),
+            "More names in the zone that get the same answers, such as *.lb.example.com.");
+    static final Key<String> SERVER_NAME =
+            Key.of("name", NetworkTypes.EXACT_DOMAIN, "Its host name.").mandatory();
+    static final Key<List<InetAddress>> SERVER_ADDRESSES = Key.of(
+            "addresses", new ListType<>("addresses", REACHABLE), "Its addresses. Required if the name is in the zone.");
+    static final Key<List<Values>> NAME_SERVERS = Key.of(
+            "name-servers",
+            new ListType<>("name servers", ObjectType.withShorthand(SERVER_NAME, SERVER_ADDRESSES)),
+            "The NS records. Default: ns in front of the zone, with the virtual IP or else this load balancer's"
+                    + " address.");
+    static final Key<DnsConfig.Policy> POLICY = Key.of(
+                    "policy",
+                    ScalarTypes.choice("policy", DnsConfig.Policy.class),
+                    "round-robin hands out the load balancers in turn. weighted prefers those with a higher weight and"
+                            + " more idle processor time.")
+            .defaultsTo("round-robin");
+    static final Key<Integer> PER_ANSWER = Key.of(
+            "addresses-per-answer",
+            ScalarTypes.integer(1, 12),
+            "Maximum number of addresses in an answer. Default: 4 with round-robin, 1 with weighted.");
+    static final Key<Integer> RATE_LIMIT = Key.of(
+                    "rate-limit",
+                    ScalarTypes.integer(0, 1_000_000),
+                    "Answers per second by UDP to one network (/24 or /56). 0 turns the limit off.")
+            .defaultsTo("200");
+    static final Key<Duration> MAX_STOP_WAIT = Key.of(
+                    "max-stop-wait",
+                    ScalarTypes.duration(Duration.ZERO, Duration.ofMinutes(10)),
+                    "A load balancer that stops leaves the answers and serves on until the ttl is over, but at most"
+                            + " for this time. Set it where address or update is set.")
+            .defaultsTo("12s");
+    static final Key<Boolean> HAND_OUT = Key.of(
+                    "hand-out", ScalarTypes.BOOLEAN, "Whether clients get the address of this load balancer.")
+            .defaultsTo("true");
+    static final Key<List<InetAddress>> PUBLIC_ADDRESSES = Key.of(
+            "public-addresses",
+            new ListType<>("addresses", REACHABLE),
+            "Where clients reach this load balancer. Default: its address in the cluster.");
+    static final Key<Integer> WEIGHT = Key.of(
+                    "weight", ScalarTypes.integer(1, 1000), "Size of this load balancer, for the policy weighted.")
+            .defaultsTo("100");
+
+    private static final Key<Provider> PROVIDER = Key.of(
+                    "provider", ScalarTypes.choice("provider", Provider.class), "How the records are changed.")
+            .mandatory();
+    private static final Key<String> PARENT = Key.of(
+            "zone",
+            NetworkTypes.EXACT_DOMAIN,
+            "The zone at that provider which contains the name, such as example.com. Default: the name itself.");
+    private static final Key<HostPort> SERVER =
+            Key.of("server", NetworkTypes.HOST_PORT, "For rfc2136: the primary name server.");
+    private static final Key<String> KEY_NAME =
+            Key.of("key-name", NetworkTypes.EXACT_DOMAIN, "For rfc2136: name of the TSIG key.");
+    private static final Key<Algorithm> KEY_ALGORITHM = Key.of(
+                    "key-algorithm", ScalarTypes.choice("algorithm", Algorithm.class), "For rfc2136: its algorithm.")
+            .defaultsTo("hmac-sha256");
+    private static final Key<String> KEY_SECRET =
+            Key.of("key-secret", BASE64, "For rfc2136: its secret.").masked();
+    private static final Key<String> TOKEN = Key.of("token", BEARER, "For digitalocean and hetzner: the API token.")
+            .masked();
+    private static final Key<URI> URL =
+            Key.of("url", ScalarTypes.URL, "For digitalocean and hetzner: the API. Default: that of the provider.");
+    private static final Key<Path> COMMAND = Key.of(
+            "command",
+            ScalarTypes.FILE,
+            "For command: the program. Is called with the name, A or AAAA, the TTL in seconds, and the addresses.");
+    static final Key<Values> UPDATE = Key.of(
+            "update",
+            ObjectType.optional(PROVIDER, PARENT, SERVER, KEY_NAME, KEY_ALGORITHM, KEY_SECRET, TOKEN, URL, COMMAND),
+            "Keeps the A and AAAA records of the name right at another name server.");
+
+    static final Key<Values> DNS = Key.of(
+            "dns",
+            ObjectType.optional(
+                    ZONE,
+                    ADDRESS,
+                    TTL,
+                    NAMES,
+                    NAME_SERVERS,
+                    POLICY,
+                    PER_ANSWER,
+                    RATE_LIMIT,
+                    MAX_STOP_WAIT,
+                    HAND_OUT,
+                    PUBLIC_ADDRESSES,
+                    WEIGHT,
+                    UPDATE),
+            "Gives clients the addresses of the load balancers that work. A change needs a restart.");
+
+    private DnsSchema() {}
+
+    static void check(Values dns, ProblemList problems) {
+        boolean tellsClients = dns.has(ADDRESS) || dns.has(UPDATE);
+        if (tellsClients && !dns.has(ZONE)) {
+            problems.add(dns, ZONE, "is required with address or update; write a name such as lb.example.com");
+        }
+        if (!tellsClients && dns.has(ZONE)) {
+            problems.add(dns, ZONE, "has no effect; add an address such as 0.0.0.0:53 to answer queries, or update");
+        }
+        if (dns.is(PUBLIC_ADDRESSES, addresses -> addresses.size() > MAX_PUBLIC_ADDRESSES)) {
+            problems.add(dns, PUBLIC_ADDRESSES, "has more than " + MAX_PUBLIC_ADDRESSES + " addresses");
+        }
+        dns.find(ZONE).ifPresent(zone -> checkNames(dns, zone, problems));
+        dns.find(UPDATE).ifPresent(update -> checkProvider(update, problems));
+    }
+
+    private static void checkNames(Values dns, String zone, ProblemList problems) {
+        if (zone.length() > MAX_ZONE_CHARACTERS) {
+            problems.add(dns, ZONE, "has more than " + MAX_ZONE_CHARACTERS + " characters");
+        }
+        for (String name : dns.find(NAMES).orElse(List.of())) {
+            if (!isIn(name, zone)) {
+                problems.add(dns, NAMES, name + " is not in the zone " + zone + "; point it there with a CNAME record");
+            }
+        }
+        for (Values server : dns.find(NAME_SERVERS).orElse(List.of())) {
+            if (server.is(SERVER_NAME, name -> isIn(name, zone)) && server.is(SERVER_ADDRESSES, List::isEmpty)) {
+                problems.add(server, SERVER_ADDRESSES, "is required, because the name server is in the zone " + zone);
+            }
+        }
+        dns.find(UPDATE)
+                .filter(update -> update.is(PARENT, parent -> !isIn(zone, parent)))
+                .ifPresent(update -> problems.add(update, PARENT, "does not contain the name " + zone));
+    }
+
+    private static boolean isIn(String name, String zone) {
+        return name.equals(zone) || name.endsWith("." + zone);
+    }
+
+    private static void checkProvider(Values update, ProblemList problems) {
+        update.find(PROVIDER).ifPresent(provider -> {
+            List<Key<?>> needed =
+                    switch (provider) {
+                        case RFC2136 -> List.of(SERVER, KEY_NAME, KEY_SECRET);
+                        case DIGITALOCEAN, HETZNER -> List.of(TOKEN);
+                        case COMMAND -> List.of(COMMAND);
+                    };
+            needed.stream()
+                    .filter(key -> !update.has(key))
+                    .forEach(key -> problems.add(update, key, "is required with this provider"));
+        });
+    }
+
+    static DnsConfig toConfig(Values dns) {
+        return new DnsConfig(
+                dns.need(HAND_OUT),
+                dns.need(PUBLIC_ADDRESSES),
+                dns.need(WEIGHT),
+                dns.need(TTL),
+                dns.need(MAX_STOP_WAIT),
+                dns.find(ADDRESS).map(address -> server(dns, address)),
+                dns.find(UPDATE)
+                        .map(update -> new DnsConfig.Update(
+                                dns.need(ZONE), update.find(PARENT).orElse(dns.need(ZONE)), target(update))));
+    }
+
+    private static DnsConfig.Server server(Values dns, InetSocketAddress address) {
+        DnsConfig.Policy policy = dns.need(POLICY);
+        return new DnsConfig.Server(
+                address,
+                dns.need(ZONE),
+                dns.need(NAMES),
+                dns.need(NAME_SERVERS).stream()
+                        .map(each -> new DnsConfig.NameServer(each.need(SERVER_NAME), each.need(SERVER_ADDRESSES)))
+                        .toList(),
+                policy,
+                // Resolvers shuffle an answer, so weights only work by leaving addresses out.
+                dns.find(PER_ANSWER).orElse(policy == DnsConfig.Policy.WEIGHTED ? 1 : 4),
+                dns.need(RATE_LIMIT));
+    }
+
+    private static DnsConfig.Target target(Values update) {
+        return switch (update.need(PROVIDER)) {
+            case RFC2136 ->
+                new DnsConfig.Rfc2136(
+                        update.need(SERVER),
+                        update.need(KEY_NAME),
+                        update.need(KEY_ALGORITHM).name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                        update.need(KEY_SECRET));
+            case DIGITALOCEAN ->
+                new DnsConfig.DigitalOcean(
+                        update.find(URL).orElse(URI.create("https://api.digitalocean.com/v2")), update.need(TOKEN));
+            case HETZNER ->
+                new DnsConfig.Hetzner(
+                        update.find(URL).orElse(URI.create("https://api.hetzner.cloud/v1")), update.need(TOKEN));
+            case COMMAND -> new DnsConfig.Command(update.need(COMMAND));
+        };
+    }
+}

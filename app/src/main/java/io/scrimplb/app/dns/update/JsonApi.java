@@ -1,0 +1,75 @@
+package io.scrimplb.app.dns.update;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.seed.JsonTrees;
+import io.scrimplb.seed.SeedHttp;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpRequest;
+import org.jspecify.annotations.Nullable;
+
+/** The API of a provider: JSON over HTTP, with a bearer token. Limits the time and the size of responses, and follows no redirect. */
+final class JsonApi {
+    private static final int MAX_QUOTED_CHARACTERS = 200;
+
+    private final SeedHttp http = SeedHttp.forStores();
+    private final JsonTrees json = new JsonTrees();
+    private final String base;
+    private final String token;
+
+    JsonApi(URI base, String token) {
+        this.base = base.toString().replaceAll("/+$", "");
+        this.token = token;
+    }
+
+    ObjectNode object() {
+        return json.createObjectNode();
+    }
+
+    /**
+     * @return a missing node if the response is empty
+     * @throws IOException unless the status is 2xx
+     */
+    JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
+        SeedHttp.Reply reply = http.send(HttpRequest.newBuilder(URI.create(base + path))
+                .header("Authorization", "Bearer " + token)
+                .header("Content-Type", "application/json")
+                .method(
+                        method,
+                        body == null
+                                ? HttpRequest.BodyPublishers.noBody()
+                                : HttpRequest.BodyPublishers.ofString(json.text(body)))
+                .build());
+        JsonNode answer = parse(reply.body());
+        if (reply.status() / 100 != 2) {
+            throw new IOException(method + " " + path + " got status " + reply.status() + reason(answer));
+        }
+        return answer;
+    }
+
+    private JsonNode parse(byte[] body) throws IOException {
+        try {
+            return json.readTree(body);
+        } catch (JsonProcessingException e) {
+            return MissingNode.getInstance();
+        }
+    }
+
+    /** The provider's own words for an error, after a colon; empty if there are none. */
+    String reason(JsonNode answer) {
+        String text = answer.findPath("message").asText().replace(token, "***").replaceAll("\\p{Cc}", " ");
+        return text.isEmpty() ? "" : ": " + text.substring(0, Math.min(text.length(), MAX_QUOTED_CHARACTERS));
+    }
+
+    /** The list in an answer. An answer without it must not be taken for an empty list. */
+    JsonNode list(String path, String key) throws IOException {
+        JsonNode list = send("GET", path, null).path(key);
+        if (!list.isArray()) {
+            throw new IOException("the answer to GET " + path + " has no list '" + key + "'; check the url");
+        }
+        return list;
+    }
+}

@@ -1,0 +1,189 @@
+package io.scrimplb.app.runtime;
+
+import io.scrimplb.app.config.DnsConfig;
+import io.scrimplb.app.config.LoadBalancerConfig;
+import io.scrimplb.app.config.VirtualIpConfig;
+import io.scrimplb.app.dns.DnsService;
+import io.scrimplb.app.metrics.Metrics;
+import io.scrimplb.app.registry.Problem;
+import io.scrimplb.app.state.StateDirectory;
+import io.scrimplb.app.vip.VirtualIp;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How clients find this load balancer: DNS and the virtual IP. Loads neither unless it is configured, or, for DNS, until another load
+ * balancer asks how this one does. Thread-safe.
+ */
+final class EntryPoints implements MembershipEvents, AutoCloseable {
+    private static final Logger log = LoggerFactory.getLogger(EntryPoints.class);
+
+    private final DnsConfig dnsConfig;
+    private final Optional<VirtualIpConfig> virtualConfig;
+    private final StateDirectory state;
+    private final Readiness readiness;
+    private final Metrics metrics;
+
+    /** Null before the start and after the end. */
+    private @Nullable Membership cluster;
+
+    private volatile boolean bequeathed;
+    private volatile @Nullable DnsService dns;
+    private volatile @Nullable VirtualIp virtualIp;
+
+    EntryPoints(LoadBalancerConfig config, StateDirectory state, Readiness readiness, Metrics metrics) {
+        this.dnsConfig = config.dns();
+        this.virtualConfig = config.virtualIp();
+        this.state = state;
+        this.readiness = readiness;
+        this.metrics = metrics;
+    }
+
+    /** After a failure, call {@link #close}. */
+    synchronized void start(Membership joined) throws StartException {
+        cluster = joined;
+        try {
+            if (dnsConfig.tellsClients()) {
+                dns().orElseThrow().checkPort();
+            }
+        } catch (IOException e) {
+            throw new StartException(StartException.Kind.PORT, String.valueOf(e.getMessage()));
+        }
+        if (virtualConfig.isPresent()) {
+            VirtualIp made = new VirtualIp(virtualConfig.get(), joined, this::canServe, this::gotAddress, state.path());
+            virtualIp = made;
+            try {
+                made.check();
+            } catch (IOException e) {
+                // Not CONFIGURATION, after which systemd gives up: the interface may only be late.
+                throw new StartException(StartException.Kind.FAILED, "virtual-ip: " + e.getMessage());
+            }
+            metrics.virtualIp(made::holds);
+            made.start();
+        }
+    }
+
+    /** Starts it at the first call. Empty before the start of the load balancer and after its end. */
+    private synchronized Optional<DnsService> dns() {
+        if (cluster == null) {
+            return Optional.empty();
+        }
+        if (dns == null) {
+            List<InetAddress> virtual = virtualConfig.stream()
+                    .flatMap(config -> config.addresses().stream())
+                    .map(VirtualIpConfig.Address::ip)
+                    .toList();
+            DnsService made = new DnsService(dnsConfig, virtual, cluster, this::isReady, metrics);
+            made.start();
+            dns = made;
+        }
+        return Optional.ofNullable(dns);
+    }
+
+    private boolean isReady() {
+        return readiness.notReady().isEmpty();
+    }
+
+    /** A member that only answers queries need not reach any application. */
+    private boolean canServe() {
+        DnsService names = dns;
+        boolean onlyDns = dnsConfig.server().isPresent() && !dnsConfig.handOut();
+        return (onlyDns || isReady()) && (names == null || names.canAnswer());
+    }
+
+    private void gotAddress() {
+        DnsService names = dns;
+        if (names != null) {
+            names.addressesChanged();
+        }
+    }
+
+    @Override
+    public void noted(Member from, String topic, String content) {
+        VirtualIp address = virtualIp;
+        if (topic.equals(DnsService.TOPIC)) {
+            // Without the lock if possible, because the start holds it while it runs programs.
+            Optional.ofNullable(dns).or(this::dns).ifPresent(names -> names.noted(from, content));
+        } else if (address != null && topic.equals(VirtualIp.TOPIC)) {
+            address.noted(from, content);
+        }
+    }
+
+    /** See {@link DnsService#leaveOut}. Works on every load balancer, whether it has the key {@code dns} or not. */
+    void leaveOutOfDns(String id, Duration time) {
+        dns().ifPresent(names -> names.leaveOut(id, time));
+    }
+
+    List<Problem> problems() {
+        List<Problem> problems = new ArrayList<>();
+        DnsService names = dns;
+        if (names != null) {
+            problems.addAll(names.problems());
+        }
+        VirtualIp address = virtualIp;
+        if (address != null) {
+            problems.addAll(address.problems());
+        }
+        return problems;
+    }
+
+    /** Reports unready, and sends new clients elsewhere. Blocks while resolvers may still send them here. */
+    void leave() {
+        if (bequeathed) {
+            // The new process answers by now, and the answers here are getting old.
+            close();
+            return;
+        }
+        DnsService names = dns;
+        Duration wait = names == null ? Duration.ZERO : names.leave();
+        long until = System.nanoTime() + wait.toNanos();
+        readiness.draining();
+        VirtualIp address = virtualIp;
+        if (address != null) {
+            address.leave();
+        }
+        if (!wait.isZero()) {
+            log.info("left the DNS answers; serving for {} s more, until resolvers have noticed", wait.toSeconds());
+            try {
+                Thread.sleep(Math.max(0, Duration.ofNanos(until - System.nanoTime()).toMillis()));
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+            }
+        }
+    }
+
+    /** Keeps the place in DNS and the virtual IP for the process that replaces this one. Answers queries until {@link #close}. */
+    synchronized void bequeath() {
+        if (cluster != null) {
+            cluster = null;
+            bequeathed = true;
+            if (dns != null) {
+                dns.detach(true);
+            }
+            if (virtualIp != null) {
+                virtualIp.bequeath();
+            }
+        }
+    }
+
+    @Override
+    public synchronized void close() {
+        cluster = null;
+        if (virtualIp != null) {
+            virtualIp.close();
+        }
+        if (dns != null) {
+            dns.close();
+        }
+    }
+}

@@ -1,0 +1,240 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.scrimplb.app.config.ConfigLoader;
+import io.scrimplb.app.config.LoadRequest;
+import io.scrimplb.app.config.Overrides;
+import io.scrimplb.app.runtime.ListenDefaults;
+import io.scrimplb.app.runtime.LoadBalancer;
+import io.scrimplb.app.runtime.StartException;
+import io.scrimplb.membership.Role;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Load balancers in this process, with dig, dnsperf and Knot. */
+@Timeout(180)
+class DnsIT {
+    private static final String ZONE = "lb.example.com";
+    private static final String SECRET = "c2NyaW1wLXRlc3Qta2V5LW9mLXRoaXJ0eS10d28tYnl0ZXM=";
+    private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private final List<Integer> clusterPorts = new ArrayList<>();
+
+    @Test
+    void clientsGetTheLoadBalancersThatWork() throws Exception {
+        int port = Ports.any();
+        Dig dig = new Dig(port);
+        LoadBalancer server = start("server", """
+            "dns": {"zone": "%s", "address": "127.0.0.1:%d", "ttl": "1s", "hand-out": false, "rate-limit": 0}
+            """.formatted(ZONE, port));
+        LoadBalancer plain = start("plain", "");
+        LoadBalancer second = start("second", "\"dns\": {\"public-addresses\": [\"192.0.2.2\", \"2001:db8::2\"]}");
+        dig.await(ZONE, "127.0.0.1", "192.0.2.2");
+
+        Waiting.until("by TCP", () -> dig.ask("+tcp", "+short", ZONE, "AAAA").equals("2001:db8::2"));
+        assertThat(dig.ask(ZONE)).contains("status: NOERROR", "flags: qr aa rd;", "udp: 1232", ZONE + ". 1 IN A ");
+        assertThat(dig.ask(ZONE, "NS")).contains("IN NS ns." + ZONE);
+        assertThat(dig.ask("nothing." + ZONE)).contains("status: NXDOMAIN", "IN SOA ns." + ZONE);
+        assertThat(dig.ask("example.org")).contains("status: REFUSED");
+        assertThat(dig.ask("+edns=1", "+noednsneg", ZONE)).contains("status: BADVERS");
+        sendRubbish(port);
+        dnsperf(port);
+        assertThat(admin(server).get("/metrics").body())
+                .contains("scrimp_dns_queries_total{result=\"answered\"}", "scrimp_dns_addresses ");
+
+        // From a load balancer without the key dns, as an orchestrator would.
+        String id = idOf(second, plain);
+        plain.leaveOutOfDns(id, Duration.ofMinutes(5));
+        Figures.tell("a load balancer is left out of DNS", dig.await(ZONE, "127.0.0.1"));
+        plain.leaveOutOfDns(id, Duration.ZERO);
+        dig.await(ZONE, "127.0.0.1", "192.0.2.2");
+
+        second.close();
+        dig.await(ZONE, "127.0.0.1");
+    }
+
+    @Test
+    void aLoadBalancerThatStopsLeavesTheAnswersAndTheVirtualIpBeforeItClosesItsPorts() throws Exception {
+        int port = Ports.any();
+        Dig dig = new Dig(port);
+        Path calls = directory.resolve("calls");
+        LoadBalancer leaving = start("leaving", virtualIp("leaving", calls));
+        Waiting.until("taken", () -> Files.readString(calls).contains("leaving take 192.0.2.100"));
+        start("staying", virtualIp("staying", calls) + """
+            , "dns": {"zone": "%s", "address": "127.0.0.1:%d", "ttl": "1h", "max-stop-wait": "10m",
+                      "public-addresses": "192.0.2.1"}
+            """.formatted(ZONE, port));
+        dig.await(ZONE, "127.0.0.1", "192.0.2.1");
+        int listener = leaving.listeners().values().iterator().next().getPort();
+
+        CompletableFuture<Boolean> drained = new CompletableFuture<>();
+        Thread stop = new Thread(() -> drained.complete(leaving.drain()));
+        stop.start();
+        try {
+            dig.await(ZONE, "192.0.2.1");
+            Waiting.until("moved", () -> Files.readString(calls).contains("staying take 192.0.2.100"));
+            Waiting.until("released", () -> Files.readString(calls).contains("leaving release 192.0.2.100"));
+
+            assertThat(HttpClientConnection.get(listener, "any.test", "/").body()).isNotEmpty();
+            assertThat(drained).isNotDone();
+        } finally {
+            // Instead of ten minutes.
+            stop.interrupt();
+            stop.join();
+        }
+    }
+
+    @Test
+    void recordsAtKnotFollowTheLoadBalancersAndAWrongKeyIsAProblem() throws Exception {
+        int port = Ports.any();
+        Dig dig = new Dig(port);
+        startKnot(port);
+        dig.await(ZONE, "192.0.2.99");
+
+        LoadBalancer wrong = start("wrong", update(port, "d3Jvbmc=", "\"public-addresses\": \"192.0.2.3\""));
+        Waiting.until("a problem", () -> admin(wrong).status().path("problems").toString().contains("BADSIG; check the key"));
+        assertThat(admin(wrong).status().toString()).doesNotContain("d3Jvbmc=");
+
+        LoadBalancer first = start("first", update(port, SECRET, "\"public-addresses\": \"192.0.2.1\""));
+        dig.await(ZONE, "192.0.2.1", "192.0.2.3");
+        start("second", update(port, SECRET, "\"public-addresses\": [\"192.0.2.2\", \"2001:db8::2\"]"));
+        dig.await(ZONE, "192.0.2.1", "192.0.2.2", "192.0.2.3");
+        Waiting.until("IPv6", () -> dig.addresses(ZONE, "AAAA").equals(Set.of("2001:db8::2")));
+
+        first.close();
+        Figures.tell("Knot loses the load balancer that wrote its records", dig.await(ZONE, "192.0.2.2", "192.0.2.3"));
+        assertThat(dig.ask("+short", ZONE, "TXT")).isEqualTo("\"kept\"");
+    }
+
+    @Test
+    void aPortThatIsInUseEndsTheStart() throws Exception {
+        try (DatagramSocket other = new DatagramSocket(0, LOOPBACK)) {
+            String address = "127.0.0.1:" + other.getLocalPort();
+
+            assertThatThrownBy(() -> start("late", "\"dns\": {\"zone\": \"a.test\", \"address\": \"" + address + "\"}"))
+                    .isInstanceOf(StartException.class)
+                    .hasMessageContaining("dns.address " + address + " cannot be bound");
+        }
+    }
+
+    private String virtualIp(String name, Path calls) throws Exception {
+        Path hook = Files.writeString(
+                directory.resolve(name + ".sh"), "#!/bin/sh\necho " + name + " \"$@\" >> " + calls + "\n");
+        assertThat(hook.toFile().setExecutable(true)).isTrue();
+        return "\"virtual-ip\": {\"address\": \"192.0.2.100\", \"hook\": \"" + hook + "\"}";
+    }
+
+    private static String update(int port, String secret, String more) {
+        return """
+            "dns": {"zone": "%s", %s, "update": {"provider": "rfc2136", "zone": "example.com",
+                    "server": "127.0.0.1:%d", "key-name": "scrimp", "key-secret": "%s"}}
+            """.formatted(ZONE, more, port, secret);
+    }
+
+    private void startKnot(int port) throws Exception {
+        Files.writeString(directory.resolve("example.com.zone"), """
+            @ 60 SOA ns hostmaster 1 60 60 60 60
+            @ 60 NS ns
+            ns 60 A 127.0.0.1
+            lb 60 A 192.0.2.99
+            lb 60 TXT kept
+            """);
+        Path config = Files.writeString(directory.resolve("knot.conf"), """
+            server:
+              rundir: %1$s
+              listen: 127.0.0.1@%2$d
+              udp-workers: 1
+              tcp-workers: 1
+              background-workers: 1
+            database:
+              storage: %1$s
+            key:
+              - id: scrimp
+                algorithm: hmac-sha256
+                secret: %3$s
+            acl:
+              - id: scrimp
+                key: scrimp
+                action: update
+            zone:
+              - domain: example.com
+                storage: %1$s
+                acl: scrimp
+            """.formatted(directory, port, SECRET));
+        rig.installed("knotd", "knot", directory, Map.of(), "-c", config.toString());
+    }
+
+    private static void sendRubbish(int port) throws Exception {
+        Random random = new Random(22);
+        try (DatagramSocket socket = new DatagramSocket()) {
+            for (int size : new int[] {0, 1, 11, 12, 13, 40, 512, 1_232, 1_233, 9_000, 60_000}) {
+                byte[] bytes = new byte[size];
+                random.nextBytes(bytes);
+                socket.send(new DatagramPacket(bytes, size, LOOPBACK, port));
+            }
+        }
+    }
+
+    private void dnsperf(int port) throws Exception {
+        Path queries = Files.writeString(directory.resolve("queries"), ZONE + " A\nnothing." + ZONE + " A\n");
+        for (String mode : List.of("udp", "tcp")) {
+            String options = "-s 127.0.0.1 -p " + port + " -m " + mode + " -n 500 -q 10 -t 30 -d " + queries;
+            Scrimp run = rig.installed("dnsperf", "dnsperf", directory, Map.of(), options.split(" "));
+            assertThat(run.awaitExit()).isZero();
+            assertThat(String.join("\n", run.stdout())).contains("NOERROR 500 (50.00%), NXDOMAIN 500 (50.00%)");
+        }
+    }
+
+    private static Admin admin(LoadBalancer balancer) {
+        return new Admin(balancer.adminAddress().orElseThrow().getPort());
+    }
+
+    private static String idOf(LoadBalancer wanted, LoadBalancer asked) {
+        return asked.status().registry().members().stream()
+                .filter(member -> member.address().endsWith(":" + wanted.clusterAddress().getPort()))
+                .findFirst()
+                .orElseThrow()
+                .id();
+    }
+
+    /** Starts a load balancer that joins the earlier ones. @param keys of its load-balancer-config */
+    private LoadBalancer start(String name, String keys) throws Exception {
+        clusterPorts.add(Ports.any());
+        Path file = Files.writeString(directory.resolve(name + ".json"), """
+            {"bind-address": "127.0.0.1", "port": %d, "admin-address": "127.0.0.1:0",
+             "provider": "manual", "provider-config": {"addresses": ["127.0.0.1:%d"]},
+             "load-balancer-config": {"state-dir": "%s" %s}}
+            """.formatted(
+                        clusterPorts.get(clusterPorts.size() - 1),
+                        clusterPorts.get(0),
+                        directory.resolve(name),
+                        keys.isEmpty() ? "" : ", " + keys));
+        return rig.closing(LoadBalancer.start(
+                new ConfigLoader(Map.of(), List.of())
+                        .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
+                new ListenDefaults(LOOPBACK, Ports.listen(), Ports.listen())));
+    }
+}

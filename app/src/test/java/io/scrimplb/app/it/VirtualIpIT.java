@@ -1,0 +1,164 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Two load balancers that answer DNS behind a virtual IP, and a client, each on a host of its own. */
+@Timeout(300)
+class VirtualIpIT {
+    private static final String ZONE = "lb.example.com";
+    private static final String VIRTUAL = Fabric.PRIVATE + "100";
+    private static final String VIRTUAL6 = Fabric.address6(100);
+    private static final List<String> BOTH = List.of(VIRTUAL, VIRTUAL6);
+    private static final List<String> HOSTS = List.of("lb1", "lb2");
+
+    @RegisterExtension
+    final Rig rig = new Rig();
+
+    @TempDir
+    Path directory;
+
+    private final Map<String, Scrimp> processes = new HashMap<>();
+    private Fabric fabric;
+    private Dig dig;
+
+    @BeforeEach
+    void lay() throws Exception {
+        Rig.find("arping", "iputils-arping");
+        fabric = rig.closing(Fabric.createOrSkip());
+        fabric.host("lb1", 1);
+        fabric.host("lb2", 2);
+        fabric.host("client", 50);
+        dig = new Dig(fabric.on("client"), VIRTUAL, 53);
+    }
+
+    @Test
+    void oneHostHasTheAddressWhateverHappensToTheOther() throws Exception {
+        start("lb1", VIRTUAL);
+        start("lb2", VIRTUAL);
+        awaitBothHandedOut();
+        new Dig(fabric.on("client"), VIRTUAL6, 53).await(ZONE, address("lb1"), address("lb2"));
+        Waiting.until("by TCP", () -> dig.ask("+tcp", "+short", "ns." + ZONE).equals(VIRTUAL));
+
+        String frozen = awaitOneHolder();
+        fail(frozen, "is frozen", () -> processes.get(frozen).signal("STOP"));
+        processes.get(frozen).signal("CONT");
+        awaitBothHandedOut();
+
+        String cutOff = other(awaitOneHolder());
+        fabric.isolate(cutOff);
+        Waiting.until("both hold it", () -> fabric.has("lb1", VIRTUAL) && fabric.has("lb2", VIRTUAL));
+        fabric.reconnect(cutOff);
+        long healed = System.nanoTime();
+        awaitOneHolder();
+        Figures.tell("one holder of the virtual IP after a partition", Figures.since(healed));
+        awaitBothHandedOut();
+
+        replace(awaitOneHolder());
+        awaitBothHandedOut();
+
+        String killed = awaitOneHolder();
+        fail(killed, "is killed", () -> processes.get(killed).kill());
+    }
+
+    @Test
+    void theHostsOwnAddressIsRefusedBecauseItWouldExpire() throws Exception {
+        Scrimp refused = start("lb1", address("lb1"));
+
+        assertThat(refused.awaitExit()).isNotZero();
+        refused.awaitLog("virtual-ip: this host has " + address("lb1") + " already");
+        assertThat(fabric.has("lb1", address("lb1"))).isTrue();
+    }
+
+    /** The client sends nothing meanwhile, so only an announcement can change what it knows. */
+    private void fail(String holder, String how, Runnable failure) throws Exception {
+        String next = other(holder);
+        for (String address : BOTH) {
+            fabric.output(
+                    "client", "ip", "neigh", "replace", address, "lladdr", mac(holder), "dev", "eth0", "nud", "stale");
+        }
+        String mac = mac(next);
+        failure.run();
+        long start = System.nanoTime();
+        for (String address : BOTH) {
+            Waiting.until(
+                    address + " is announced",
+                    () -> fabric.output("client", "ip", "neigh", "show", address).contains(mac));
+        }
+        Figures.tell("the client learns of the new holder after the old one " + how, Figures.since(start));
+        Waiting.until("the old host loses it", () -> !fabric.has(holder, VIRTUAL) && !fabric.has(holder, VIRTUAL6));
+        Figures.tell("the virtual IP leaves the host whose load balancer " + how, Figures.since(start));
+        dig.await(ZONE, address(next));
+        Figures.tell("DNS leaves out a load balancer that " + how, Figures.since(start));
+    }
+
+    private void replace(String holder) throws Exception {
+        Scrimp before = processes.get(holder);
+        Scrimp next = start(holder, VIRTUAL, "--replace");
+        assertThat(before.awaitExit()).isZero();
+        // On a busy machine it may have lost the address in the meantime.
+        boolean held = before.stderr().stream()
+                .filter(line -> line.contains("the virtual IP"))
+                .reduce((earlier, later) -> later)
+                .orElseThrow()
+                .contains("takes");
+        if (held) {
+            next.awaitLog("keeps the virtual IP");
+        }
+    }
+
+    private void awaitBothHandedOut() {
+        dig.await(ZONE, address("lb1"), address("lb2"));
+    }
+
+    private String awaitOneHolder() {
+        AtomicReference<String> holder = new AtomicReference<>();
+        Waiting.until("exactly one holder", () -> {
+            boolean first = fabric.has("lb1", VIRTUAL);
+            holder.set(first ? "lb1" : "lb2");
+            return first != fabric.has("lb2", VIRTUAL);
+        });
+        return holder.get();
+    }
+
+    private String mac(String host) throws Exception {
+        return fabric.output(host, "cat", "/sys/class/net/eth0/address").strip();
+    }
+
+    private String address(String host) {
+        return fabric.address(HOSTS.indexOf(host) + 1);
+    }
+
+    private static String other(String host) {
+        return HOSTS.get(1 - HOSTS.indexOf(host));
+    }
+
+    private Scrimp start(String host, String virtual, String... more) throws Exception {
+        Path file = Files.writeString(directory.resolve(host + ".json"), """
+            {"provider": "manual", "provider-config": {"addresses": ["%s:9999", "%s:9999"]},
+             "load-balancer-config": {"state-dir": "%s",
+               "dns": {"zone": "%s", "address": "0.0.0.0:53"},
+               "virtual-ip": {"address": ["%s/24", "%s/64"], "interface": "eth0"}}}
+            """.formatted(
+                        address("lb1"), address("lb2"), directory.resolve(host), ZONE, virtual, VIRTUAL6));
+        List<String> arguments = new ArrayList<>(List.of("lb", "-c", file.toString()));
+        arguments.addAll(List.of(more));
+        Scrimp process = rig.scrimp(arguments.toArray(String[]::new))
+                .under(fabric.on(host))
+                .start();
+        processes.put(host, process);
+        return process;
+    }
+}
