@@ -260,10 +260,9 @@ public final class DnsService implements AutoCloseable {
                     "no load balancer is ready, so clients get the last known addresses, if any; see /readyz of each",
                     Instant.now()));
         }
-        // One that fails tries on until another one can.
-        boolean updates = live.updater(view, now)
-                .map(member -> member.id().equals(view.self().id()))
-                .orElse(true);
+        // One that fails has passed the duty on, but tries until it succeeds, which ends its problem.
+        boolean updates = (keeper != null && keeper.problem().isPresent())
+                || live.updater(view, now).filter(member -> member.id().equals(view.self().id())).isPresent();
         toWrite = updates && settled && live.anyLive() && cluster.joined() ? next.keySet() : Set.of();
     }
 

@@ -2,6 +2,7 @@ package io.scrimplb.app.vip;
 
 import io.scrimplb.app.config.VirtualIpConfig.Address;
 import io.scrimplb.app.program.Program;
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.net.Inet6Address;
 import java.net.NetworkInterface;
@@ -70,26 +71,28 @@ final class KernelAddresses {
         }
     }
 
-    /** Makes the kernel send a neighbour advertisement for each new address. */
+    /**
+     * Makes the kernel advertise each new address at once. The search for duplicates would take up to 2 s before that, and would fail while
+     * the old holder still has the address.
+     */
     private void enableAdvertisements() throws IOException {
-        Path all = Path.of("/proc/sys/net/ipv6/conf/all/ndisc_notify");
-        Path own = Path.of("/proc/sys/net/ipv6/conf", device, "ndisc_notify");
-        try {
-            if (!isOn(all) && !isOn(own)) {
-                Files.writeString(own, "1");
+        set(device, "ndisc_notify", "1");
+        set(device, "accept_dad", "0");
+        set("all", "accept_dad", "0");
+    }
+
+    private static void set(String scope, String key, String value) throws IOException {
+        Path setting = Path.of("/proc/sys/net/ipv6/conf", scope, key);
+        // Buffered, because these files end after the first read.
+        try (BufferedReader present = Files.newBufferedReader(setting)) {
+            if (!value.equals(present.readLine())) {
+                Files.writeString(setting, value);
             }
         } catch (IOException e) {
             throw new IOException(
-                    "an IPv6 address cannot be announced at " + device + "; check the name of the interface, and set"
-                            + " net.ipv6.conf.all.ndisc_notify=1 with sysctl",
+                    "an IPv6 address cannot be announced; check the name of the interface, and set net/ipv6/conf/" + scope
+                            + "/" + key + "=" + value + " with sysctl",
                     e);
-        }
-    }
-
-    private static boolean isOn(Path setting) throws IOException {
-        // In one read, because these files end after the first one.
-        try (var lines = Files.newBufferedReader(setting)) {
-            return "1".equals(lines.readLine());
         }
     }
 
@@ -135,13 +138,13 @@ final class KernelAddresses {
         }
     }
 
-    /** Repeats the neighbour advertisements (RFC 4861, 7.2.6). The kernel sends one only for a new address. */
+    /** Sends neighbour advertisements (RFC 4861, 7.2.6). The kernel does that only for an address that is new and lacks {@code nodad}. */
     void advertise() throws IOException {
         renew();
         Program ip = renewals;
         for (Address address : addresses) {
             if (ip != null && isIpv6(address)) {
-                ip.say(delete(address) + "\n" + replace(address, LIFETIME_SECONDS));
+                ip.say(delete(address) + "\n" + replace(address, LIFETIME_SECONDS).replace(" nodad", ""));
             }
         }
     }

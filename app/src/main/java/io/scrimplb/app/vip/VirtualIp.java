@@ -220,7 +220,7 @@ public final class VirtualIp implements AutoCloseable {
         }
         if (holds && kernel != null) {
             if (ANNOUNCEMENTS.contains(ticksSinceTakeover++)) {
-                announce(kernel, step != Election.Step.TAKE);
+                announce(kernel);
             } else if (ticks % TICKS_PER_RENEWAL == 0) {
                 kernel.renew();
             }
@@ -243,11 +243,8 @@ public final class VirtualIp implements AutoCloseable {
         callHook();
     }
 
-    /** @param repeated false if the address is new, which the kernel has advertised already */
-    private void announce(KernelAddresses addresses, boolean repeated) throws IOException {
-        if (repeated) {
-            addresses.advertise();
-        }
+    private void announce(KernelAddresses addresses) throws IOException {
+        addresses.advertise();
         submit(arpThread, () -> {
             try {
                 if (holds) {

@@ -84,7 +84,6 @@ public final class RecordKeeper {
         long waited = nowNanos - triedNanos;
         if (addresses.isEmpty()) {
             written = Set.of();
-            problem = Optional.empty();
         } else if (pauseNanos == 0 || waited >= (addresses.equals(written) ? REFRESH_NANOS : pauseNanos)) {
             triedNanos = nowNanos;
             write(addresses);
