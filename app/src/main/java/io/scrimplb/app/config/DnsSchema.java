@@ -76,8 +76,8 @@ final class DnsSchema {
             "zone",
             NetworkTypes.EXACT_DOMAIN,
             "The name that leads to the load balancers, such as lb.example.com. Required with address or update.");
-    static final Key<InetSocketAddress> ADDRESS = Key.of(
-            "address", IP_PORT, "Where this load balancer answers queries by UDP and TCP, such as 0.0.0.0:53.");
+    static final Key<InetSocketAddress> ADDRESS =
+            Key.of("address", IP_PORT, "Where this load balancer answers queries by UDP and TCP, such as 0.0.0.0:53.");
     static final Key<Duration> TTL = Key.of(
                     "ttl",
                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofHours(1)),
@@ -217,12 +217,11 @@ final class DnsSchema {
 
     private static void checkProvider(Values update, ProblemList problems) {
         update.find(PROVIDER).ifPresent(provider -> {
-            List<Key<?>> needed =
-                    switch (provider) {
-                        case RFC2136 -> List.of(SERVER, KEY_NAME, KEY_SECRET);
-                        case DIGITALOCEAN, HETZNER -> List.of(TOKEN);
-                        case COMMAND -> List.of(COMMAND);
-                    };
+            List<Key<?>> needed = switch (provider) {
+                case RFC2136 -> List.of(SERVER, KEY_NAME, KEY_SECRET);
+                case DIGITALOCEAN, HETZNER -> List.of(TOKEN);
+                case COMMAND -> List.of(COMMAND);
+            };
             needed.stream()
                     .filter(key -> !update.has(key))
                     .forEach(key -> problems.add(update, key, "is required with this provider"));
@@ -263,7 +262,10 @@ final class DnsSchema {
                 new DnsConfig.Rfc2136(
                         update.need(SERVER),
                         update.need(KEY_NAME),
-                        update.need(KEY_ALGORITHM).name().toLowerCase(Locale.ROOT).replace('_', '-'),
+                        update.need(KEY_ALGORITHM)
+                                .name()
+                                .toLowerCase(Locale.ROOT)
+                                .replace('_', '-'),
                         update.need(KEY_SECRET));
             case DIGITALOCEAN ->
                 new DnsConfig.DigitalOcean(

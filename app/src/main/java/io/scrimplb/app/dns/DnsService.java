@@ -203,7 +203,9 @@ public final class DnsService implements AutoCloseable {
                     && !member.id().equals(view.self().id())
                     && (config.tellsClients() || live.watches(member.id()))) {
                 cluster.tell(
-                        member.id(), TOPIC, note.withStopWait(stopWaitOf(member, now)).encode());
+                        member.id(),
+                        TOPIC,
+                        note.withStopWait(stopWaitOf(member, now)).encode());
             }
         }
     }
@@ -262,7 +264,9 @@ public final class DnsService implements AutoCloseable {
         }
         // One that fails has passed the duty on, but tries until it succeeds, which ends its problem.
         boolean updates = (keeper != null && keeper.problem().isPresent())
-                || live.updater(view, now).filter(member -> member.id().equals(view.self().id())).isPresent();
+                || live.updater(view, now)
+                        .filter(member -> member.id().equals(view.self().id()))
+                        .isPresent();
         toWrite = updates && settled && live.anyLive() && cluster.joined() ? next.keySet() : Set.of();
     }
 

@@ -78,7 +78,9 @@ final class LiveBalancers {
         if (anyLive) {
             Map<InetAddress, Integer> next = new HashMap<>();
             for (Heard each : wanted.isEmpty() ? live : wanted) {
-                each.note().addresses().forEach(address -> next.merge(address, each.note().weight(), Math::max));
+                each.note()
+                        .addresses()
+                        .forEach(address -> next.merge(address, each.note().weight(), Math::max));
             }
             answers = Map.copyOf(next);
         }

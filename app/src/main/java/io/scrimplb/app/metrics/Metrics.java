@@ -185,10 +185,11 @@ public final class Metrics implements AutoCloseable {
     /** Adds the queries of the name server, by their result. */
     public void dnsQueries(Map<String, LongAdder> counts) {
         heldSources.add(counts);
-        counts.forEach((result, count) -> add(registry -> FunctionCounter.builder(AppMetricNames.DNS_QUERIES, count, LongAdder::sum)
-                .description("DNS queries.")
-                .tag("result", result)
-                .register(registry)));
+        counts.forEach((result, count) ->
+                add(registry -> FunctionCounter.builder(AppMetricNames.DNS_QUERIES, count, LongAdder::sum)
+                        .description("DNS queries.")
+                        .tag("result", result)
+                        .register(registry)));
     }
 
     /** Adds the number of addresses in DNS. It is asked for at each scrape, on any thread. */

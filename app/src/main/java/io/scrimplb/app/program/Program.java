@@ -13,6 +13,8 @@ public final class Program {
     /** How much of its output is kept. */
     private static final int MAX_OUTPUT_BYTES = 2_000;
 
+    private static final int MAX_QUOTED_CHARACTERS = 500;
+
     private final String call;
     private final Process process;
     private final StringBuffer said = new StringBuffer();
@@ -29,9 +31,13 @@ public final class Program {
     public static Program start(List<String> command) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.startsWith("SCRIMP_"));
-        Program program = new Program(String.join(" ", command), builder.start());
-        program.reading.start();
-        return program;
+        try {
+            Program program = new Program(String.join(" ", command), builder.start());
+            program.reading.start();
+            return program;
+        } catch (IOException e) {
+            throw new IOException(command.get(0) + " cannot be started: " + e.getMessage(), e);
+        }
     }
 
     /** Starts a program and waits for it; see {@link #finish}. */
@@ -78,8 +84,12 @@ public final class Program {
             return output;
         }
         throw new IOException("'" + call + "' "
-                + (ended ? "exited with status " + process.exitValue() : "did not end within " + limit.toSeconds() + " s")
-                + (output.isEmpty() ? "" : ": " + output));
+                + (ended
+                        ? "exited with status " + process.exitValue()
+                        : "did not end within " + limit.toSeconds() + " s")
+                + (output.isEmpty()
+                        ? ""
+                        : ": " + output.substring(0, Math.min(output.length(), MAX_QUOTED_CHARACTERS))));
     }
 
     private void closeInput() {

@@ -155,10 +155,15 @@ final class EntryPoints implements MembershipEvents, AutoCloseable {
         if (!wait.isZero()) {
             log.info("left the DNS answers; serving for {} s more, until resolvers have noticed", wait.toSeconds());
             try {
-                Thread.sleep(Math.max(0, Duration.ofNanos(until - System.nanoTime()).toMillis()));
+                Thread.sleep(
+                        Math.max(0, Duration.ofNanos(until - System.nanoTime()).toMillis()));
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
+        }
+        if (names != null) {
+            // Outside the cluster it would take the others for dead.
+            names.detach(false);
         }
     }
 

@@ -59,7 +59,8 @@ final class KernelAddresses {
             Program.run(List.of("ip", "link", "set", "dev", device), LONGEST);
         } catch (IOException e) {
             throw new IOException(
-                    e.getMessage() + "; the interface must exist, and the process needs CAP_NET_ADMIN and CAP_NET_RAW", e);
+                    e.getMessage() + "; the interface must exist, and the process needs CAP_NET_ADMIN and CAP_NET_RAW",
+                    e);
         }
     }
 
@@ -90,8 +91,8 @@ final class KernelAddresses {
             }
         } catch (IOException e) {
             throw new IOException(
-                    "an IPv6 address cannot be announced; check the name of the interface, and set net/ipv6/conf/" + scope
-                            + "/" + key + "=" + value + " with sysctl",
+                    "an IPv6 address cannot be announced; check the name of the interface, and set net/ipv6/conf/"
+                            + scope + "/" + key + "=" + value + " with sysctl",
                     e);
         }
     }
@@ -144,7 +145,8 @@ final class KernelAddresses {
         Program ip = renewals;
         for (Address address : addresses) {
             if (ip != null && isIpv6(address)) {
-                ip.say(delete(address) + "\n" + replace(address, LIFETIME_SECONDS).replace(" nodad", ""));
+                ip.say(delete(address) + "\n"
+                        + replace(address, LIFETIME_SECONDS).replace(" nodad", ""));
             }
         }
     }

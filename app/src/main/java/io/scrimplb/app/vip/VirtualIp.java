@@ -297,7 +297,8 @@ public final class VirtualIp implements AutoCloseable {
             resting = true;
         }
         if (problem.isEmpty()) {
-            String message = name + " cannot be taken, so it is left to another load balancer: " + IoErrorText.text(fault);
+            String message =
+                    name + " cannot be taken, so it is left to another load balancer: " + IoErrorText.text(fault);
             log.warn("the virtual IP {}", message);
             problem = Optional.of(new Problem("virtual IP", message, Instant.now()));
         }

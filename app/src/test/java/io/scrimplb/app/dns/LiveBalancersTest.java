@@ -143,7 +143,8 @@ class LiveBalancersTest {
     @Test
     void valuesOfANoteAreCutToTheLimits() {
         Map<String, Long> many = IntStream.range(0, 600).boxed().collect(Collectors.toMap(i -> "id" + i, i -> 1L));
-        DnsNote huge = new DnsNote(Collections.nCopies(99, ip("192.0.2.1")), -5, false, Duty.NONE, Long.MAX_VALUE, many);
+        DnsNote huge =
+                new DnsNote(Collections.nCopies(99, ip("192.0.2.1")), -5, false, Duty.NONE, Long.MAX_VALUE, many);
         DnsNote read = DnsNote.decode(huge.encode()).orElseThrow();
 
         assertThat(read.addresses()).hasSize(DnsNote.MAX_ADDRESSES);

@@ -77,11 +77,22 @@ class ResponderTest {
 
     @ParameterizedTest
     @CsvSource({
-        "lb.test, A, NOERROR, 2", "LB.tEst, A, NOERROR, 2", "lb.test, ANY, NOERROR, 2", "lb.test, SOA, NOERROR, 1",
-        "lb.test, NS, NOERROR, 1", "lb.test, AAAA, NOERROR, 0", "lb.test, CAA, NOERROR, 0", "ns.lb.test, A, NOERROR, 1",
-        "www.deep.lb.test, A, NOERROR, 2", "deep.lb.test, A, NOERROR, 0", "x.deep.lb.test, A, NXDOMAIN, 0",
-        "a.b.apps.lb.test, A, NOERROR, 2", "a.apps.lb.test, MX, NOERROR, 0", "apps.lb.test, A, NOERROR, 0",
-        "two.fixed.apps.lb.test, A, NXDOMAIN, 0", "other.lb.test, SOA, NXDOMAIN, 0"
+        "lb.test, A, NOERROR, 2",
+        "LB.tEst, A, NOERROR, 2",
+        "lb.test, ANY, NOERROR, 2",
+        "lb.test, SOA, NOERROR, 1",
+        "lb.test, NS, NOERROR, 1",
+        "lb.test, AAAA, NOERROR, 0",
+        "lb.test, CAA, NOERROR, 0",
+        "ns.lb.test, A, NOERROR, 1",
+        "www.deep.lb.test, A, NOERROR, 2",
+        "deep.lb.test, A, NOERROR, 0",
+        "x.deep.lb.test, A, NXDOMAIN, 0",
+        "a.b.apps.lb.test, A, NOERROR, 2",
+        "a.apps.lb.test, MX, NOERROR, 0",
+        "apps.lb.test, A, NOERROR, 0",
+        "two.fixed.apps.lb.test, A, NXDOMAIN, 0",
+        "other.lb.test, SOA, NXDOMAIN, 0"
     })
     void answersWithAuthorityForTheZone(String name, String type, String code, int records) throws IOException {
         Message response = ask(responder, query(name, Type.value(type)));
@@ -130,7 +141,9 @@ class ResponderTest {
 
         assertThat(Collections.frequency(all, "192.0.2.1")).isCloseTo(200, within(50));
         assertThat(Collections.frequency(all, "192.0.2.3")).isCloseTo(1_200, within(70));
-        assertThat(addresses(responder(Policy.WEIGHTED, 12, 0, THREE))).hasSize(3).doesNotHaveDuplicates();
+        assertThat(addresses(responder(Policy.WEIGHTED, 12, 0, THREE)))
+                .hasSize(3)
+                .doesNotHaveDuplicates();
         assertThat(List.of(DnsService.weight(2, 1), DnsService.weight(2, 0.25), DnsService.weight(2, 0)))
                 .containsExactly(200, 50, 10);
     }
@@ -211,7 +224,8 @@ class ResponderTest {
         for (int i = Integer.getInteger("scrimp.dns.damaged", 10_000); i > 0; i--) {
             byte[] query = Arrays.copyOf(wire, random.nextInt(4) == 0 ? 1 + random.nextInt(80) : wire.length);
             for (int changes = random.nextInt(4); changes >= 0; changes--) {
-                query[random.nextInt(query.length)] = (byte) (random.nextBoolean() ? random.nextInt() : random.nextInt(4));
+                query[random.nextInt(query.length)] =
+                        (byte) (random.nextBoolean() ? random.nextInt() : random.nextInt(4));
             }
             byte[] response = responder.udp(query, CLIENT, 0);
             if (response != null) {

@@ -68,7 +68,8 @@ class TcpQueriesTest {
     }
 
     private Socket connect(int network) throws IOException {
-        Socket socket = new Socket(InetAddress.getLoopbackAddress(), port, ResponderTest.ip("127.0." + network + ".1"), 0);
+        Socket socket =
+                new Socket(InetAddress.getLoopbackAddress(), port, ResponderTest.ip("127.0." + network + ".1"), 0);
         sockets.add(socket);
         return socket;
     }

@@ -31,7 +31,8 @@ final class Dig {
 
     /** The addresses of a name. Fails after a second without an answer, so it suits {@link Waiting}. */
     Set<String> addresses(String name, String type) throws IOException {
-        return Stream.of(run(Stream.of("+time=1", "+tries=1", "+short", name, type)).split(" "))
+        return Stream.of(run(Stream.of("+time=1", "+tries=1", "+short", name, type))
+                        .split(" "))
                 .filter(word -> !word.isEmpty())
                 .collect(Collectors.toSet());
     }

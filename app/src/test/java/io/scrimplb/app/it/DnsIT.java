@@ -66,6 +66,7 @@ class DnsIT {
                 .contains("scrimp_dns_queries_total{result=\"answered\"}", "scrimp_dns_addresses ");
 
         // From a load balancer without the key dns, as an orchestrator would.
+        Waiting.until("known", () -> !idOf(second, plain).isEmpty());
         String id = idOf(second, plain);
         plain.leaveOutOfDns(id, Duration.ofMinutes(5));
         Figures.tell("a load balancer is left out of DNS", dig.await(ZONE, "127.0.0.1"));
@@ -98,7 +99,8 @@ class DnsIT {
             Waiting.until("moved", () -> Files.readString(calls).contains("staying take 192.0.2.100"));
             Waiting.until("released", () -> Files.readString(calls).contains("leaving release 192.0.2.100"));
 
-            assertThat(HttpClientConnection.get(listener, "any.test", "/").body()).isNotEmpty();
+            assertThat(HttpClientConnection.get(listener, "any.test", "/").body())
+                    .isNotEmpty();
             assertThat(drained).isNotDone();
         } finally {
             // Instead of ten minutes.
@@ -115,7 +117,9 @@ class DnsIT {
         dig.await(ZONE, "192.0.2.99");
 
         LoadBalancer wrong = start("wrong", update(port, "d3Jvbmc=", "\"public-addresses\": \"192.0.2.3\""));
-        Waiting.until("a problem", () -> admin(wrong).status().path("problems").toString().contains("BADSIG; check the key"));
+        Waiting.until(
+                "a problem",
+                () -> admin(wrong).status().path("problems").toString().contains("BADSIG; check the key"));
         assertThat(admin(wrong).status().toString()).doesNotContain("d3Jvbmc=");
 
         LoadBalancer first = start("first", update(port, SECRET, "\"public-addresses\": \"192.0.2.1\""));
@@ -127,6 +131,20 @@ class DnsIT {
         first.close();
         Figures.tell("Knot loses the load balancer that wrote its records", dig.await(ZONE, "192.0.2.2", "192.0.2.3"));
         assertThat(dig.ask("+short", ZONE, "TXT")).isEqualTo("\"kept\"");
+    }
+
+    @Test
+    void aHookThatFailsIsAProblemAndAnotherLoadBalancerTakesTheAddress() throws Exception {
+        Path calls = directory.resolve("calls");
+        LoadBalancer broken =
+                start("broken", "\"virtual-ip\": {\"address\": \"192.0.2.100\", \"hook\": \"/bin/false\"}");
+        Waiting.until(
+                "a problem",
+                () -> admin(broken).status().path("problems").toString().contains("192.0.2.100 cannot be taken"));
+
+        start("sound", virtualIp("sound", calls));
+
+        Waiting.until("taken", () -> Files.readString(calls).contains("sound take 192.0.2.100"));
     }
 
     @Test
@@ -214,7 +232,8 @@ class DnsIT {
 
     private static String idOf(LoadBalancer wanted, LoadBalancer asked) {
         return asked.status().registry().members().stream()
-                .filter(member -> member.address().endsWith(":" + wanted.clusterAddress().getPort()))
+                .filter(member ->
+                        member.address().endsWith(":" + wanted.clusterAddress().getPort()))
                 .findFirst()
                 .orElseThrow()
                 .id();

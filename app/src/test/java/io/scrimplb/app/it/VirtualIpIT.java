@@ -95,7 +95,8 @@ class VirtualIpIT {
         for (String address : BOTH) {
             Waiting.until(
                     address + " is announced",
-                    () -> fabric.output("client", "ip", "neigh", "show", address).contains(mac));
+                    () -> fabric.output("client", "ip", "neigh", "show", address)
+                            .contains(mac));
         }
         Figures.tell("the client learns of the new holder after the old one " + how, Figures.since(start));
         Waiting.until("the old host loses it", () -> !fabric.has(holder, VIRTUAL) && !fabric.has(holder, VIRTUAL6));

@@ -10,12 +10,20 @@ import java.net.SocketException;
 import java.net.StandardProtocolFamily;
 import java.net.UnknownHostException;
 import java.nio.channels.DatagramChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.Deque;
+import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -28,6 +36,7 @@ public final class HostAddresses {
 
     private static final String FAR_IPV6 = "2001:db8::1";
     private static final int DISCARD_PORT = 9;
+    private static final int IFA_F_DEPRECATED = 0x20;
     /** Interfaces that container engines and hypervisors create for their guests. */
     private static final List<String> VIRTUAL_PREFIXES =
             List.of("docker", "br-", "veth", "virbr", "cni", "flannel", "podman");
@@ -169,7 +178,46 @@ public final class HostAddresses {
     }
 
     private static List<InetAddress> addressesOf(NetworkInterface networkInterface) {
-        return networkInterface.inetAddresses().map(HostAddresses::withoutScope).toList();
+        List<InetAddress> listed = networkInterface
+                .inetAddresses()
+                .map(HostAddresses::withoutScope)
+                .toList();
+        return ownFirst(listed, deprecatedIpv6());
+    }
+
+    /**
+     * Orders the addresses of each family so that a virtual IP, which comes and goes, is behind the host's own. Java lists the IPv4 address
+     * that was added last as the first one.
+     *
+     * @param deprecated IPv6 addresses that the kernel avoids as a source, as 32 hex digits each
+     */
+    static List<InetAddress> ownFirst(List<InetAddress> listed, Set<String> deprecated) {
+        Deque<InetAddress> ipv4 = new ArrayDeque<>();
+        listed.stream().filter(Inet4Address.class::isInstance).forEach(ipv4::push);
+        Iterator<InetAddress> ipv6 = listed.stream()
+                .filter(Inet6Address.class::isInstance)
+                .sorted(Comparator.comparing(
+                        address -> deprecated.contains(HexFormat.of().formatHex(address.getAddress()))))
+                .iterator();
+        return listed.stream()
+                .map(address -> address instanceof Inet4Address ? ipv4.pop() : ipv6.next())
+                .toList();
+    }
+
+    /** Empty on other systems than Linux. */
+    private static Set<String> deprecatedIpv6() {
+        Set<String> deprecated = new HashSet<>();
+        try {
+            for (String line : Files.readAllLines(Path.of("/proc/net/if_inet6"))) {
+                String[] columns = line.split(" +", -1);
+                if (columns.length > 4 && (Integer.parseInt(columns[4], 16) & IFA_F_DEPRECATED) != 0) {
+                    deprecated.add(columns[0]);
+                }
+            }
+        } catch (IOException | NumberFormatException e) {
+            // The order stays as it is.
+        }
+        return deprecated;
     }
 
     private static List<String> names() throws SocketException {

@@ -9,6 +9,7 @@ import java.net.NetworkInterface;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -40,6 +41,18 @@ final class AddressResolverTest {
     @ValueSource(strings = {"static:name.example.com", "static:1.2.3", "static:300.1.1.1", "static:::g"})
     void aStaticNameIsRefused(String text) {
         assertThatThrownBy(() -> AddressResolver.parse(text)).hasMessageContaining("needs an IPv4 or IPv6 address");
+    }
+
+    @Test
+    void aVirtualIpComesAfterTheHostsOwnAddress() throws Exception {
+        InetAddress own = InetAddress.getByName("192.0.2.1");
+        InetAddress virtual = InetAddress.getByName("192.0.2.100");
+        InetAddress own6 = InetAddress.getByName("2001:db8::1");
+        InetAddress virtual6 = InetAddress.getByName("2001:db8::100");
+
+        assertThat(HostAddresses.ownFirst(
+                        List.of(virtual6, own6, virtual, own), Set.of("20010db8000000000000000000000100")))
+                .containsExactly(own6, virtual6, own, virtual);
     }
 
     @Test

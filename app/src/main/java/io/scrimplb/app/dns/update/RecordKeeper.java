@@ -107,8 +107,8 @@ public final class RecordKeeper {
         } catch (IOException | RuntimeException e) {
             written = Set.of();
             pauseNanos = Math.min(Math.max(2 * pauseNanos, PAUSE_NANOS), REFRESH_NANOS);
-            String message = "the records of " + config.name() + " cannot be updated, so clients may get old addresses: "
-                    + IoErrorText.text(e);
+            String message = "the records of " + config.name()
+                    + " cannot be updated, so clients may get old addresses: " + IoErrorText.text(e);
             if (problem.isEmpty()) {
                 log.warn("{}", message);
             }

@@ -65,7 +65,10 @@ final class Rfc2136Store implements RecordStore {
     /** Not with dnsjava's resolver, which keeps a thread and a shutdown hook for the life of the process. */
     private byte[] exchange(byte[] request) throws IOException {
         try (Socket socket = new Socket()) {
-            socket.connect(new InetSocketAddress(config.server().host(), config.server().port()), TIMEOUT_MILLIS);
+            socket.connect(
+                    new InetSocketAddress(
+                            config.server().host(), config.server().port()),
+                    TIMEOUT_MILLIS);
             socket.setSoTimeout(TIMEOUT_MILLIS);
             socket.getOutputStream()
                     .write(ByteBuffer.allocate(Short.BYTES + request.length)

@@ -71,19 +71,22 @@ class RecordKeeperTest {
     @Test
     void digitalOceanGetsNewRecordsBeforeOldOnesAndDuplicatesGo() throws IOException {
         String records = "/domains/example.com/records";
-        Map<String, String> reads =
-                Map.of(records + "?type=A&name=lb.example.com&per_page=200", """
+        Map<String, String> reads = Map.of(
+                records + "?type=A&name=lb.example.com&per_page=200",
+                """
                     {'domain_records': [
                       {'id': 1, 'type': 'A', 'name': 'lb', 'data': '192.0.2.1', 'ttl': 1800},
                       {'id': 2, 'type': 'A', 'name': 'lb', 'data': '192.0.2.9', 'ttl': 30},
                       {'id': 3, 'type': 'A', 'name': 'lb', 'data': '192.0.2.1', 'ttl': 30},
                       {'id': 4, 'type': 'A', 'name': 'www', 'data': '192.0.2.8', 'ttl': 30}]}
-                    """, records + "?type=AAAA&name=lb.example.com&per_page=200", """
+                    """,
+                records + "?type=AAAA&name=lb.example.com&per_page=200",
+                """
                     {'domain_records': [{'id': 5, 'type': 'AAAA', 'name': 'lb', 'data': '2001:db8::1', 'ttl': 30}]}
                     """);
 
-        RecordKeeper keeper =
-                keepAt(url -> new DnsConfig.DigitalOcean(url, TOKEN), reads, "", "192.0.2.1", "192.0.2.2", "2001:db8::1");
+        RecordKeeper keeper = keepAt(
+                url -> new DnsConfig.DigitalOcean(url, TOKEN), reads, "", "192.0.2.1", "192.0.2.2", "2001:db8::1");
 
         assertThat(keeper.problem()).isEmpty();
         assertThat(changes)
@@ -143,7 +146,8 @@ class RecordKeeperTest {
     void aCommandGetsNameTypeTtlAndAddresses(@TempDir Path directory) throws IOException {
         Path calls = directory.resolve("calls");
         Path program = Files.writeString(
-                directory.resolve("set"), "#!/bin/sh\necho \"$@\" >> " + calls + "\n[ $2 = A ] || { echo no; exit 3; }\n");
+                directory.resolve("set"),
+                "#!/bin/sh\necho \"$@\" >> " + calls + "\n[ $2 = A ] || { echo no; exit 3; }\n");
         assertThat(program.toFile().setExecutable(true)).isTrue();
         RecordKeeper keeper = new RecordKeeper(update(new DnsConfig.Command(program)), TTL);
 
