@@ -108,6 +108,7 @@ final class DnsServer implements AutoCloseable {
                     .childOption(ChannelOption.SO_SNDBUF, UNSENT_BYTES.high())
                     .childHandler(connections)
                     .bind(address));
+            log.info("listening on {} for DNS", AddressText.of(address));
         }
         if (!udp.containsKey(address.getAddress())) {
             udp.put(address.getAddress(), bindUdp(address.getAddress()));
@@ -120,11 +121,12 @@ final class DnsServer implements AutoCloseable {
     private void followAddresses() {
         Set<InetAddress> present = new HashSet<>(HostAddresses.all());
         present.add(address.getAddress());
-        for (InetAddress known : List.copyOf(udp.keySet())) {
+        Map.copyOf(udp).forEach((known, socket) -> {
             if (!present.contains(known) && !virtual.contains(known)) {
-                var unused = udp.remove(known).close();
+                udp.remove(known);
+                var unused = socket.close();
             }
-        }
+        });
         for (InetAddress each : present) {
             boolean wanted = virtual.contains(each) || (!each.isLinkLocalAddress() && udp.size() < MAX_UDP_SOCKETS);
             if (wanted && !udp.containsKey(each)) {

@@ -287,6 +287,11 @@ public final class DnsService implements AutoCloseable {
         }
     }
 
+    /** Whether the name server has opened its port, or there is none. */
+    public boolean isOpen() {
+        return server == null || listening;
+    }
+
     /** Whether this load balancer has answers for queries, or is not meant to have any. */
     public boolean canAnswer() {
         return server == null || (listening && notBound.isEmpty() && !answers.isEmpty());

@@ -124,6 +124,13 @@ final class EntryPoints implements MembershipEvents, AutoCloseable {
         dns().ifPresent(names -> names.leaveOut(id, time));
     }
 
+    /** Why the process before this one must not end yet; empty if it may. */
+    List<String> cannotTakeOver() {
+        List<String> reasons = readiness.notReady();
+        DnsService names = dns;
+        return reasons.isEmpty() && names != null && !names.isOpen() ? List.of("the DNS port is not open") : reasons;
+    }
+
     List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
         DnsService names = dns;

@@ -231,7 +231,7 @@ public final class LoadBalancer implements RunningRole {
 
     /** The reasons why clients should not be sent here yet; empty if they can be. */
     List<String> notReady() {
-        return readiness.notReady();
+        return entries.cannotTakeOver();
     }
 
     ProxyServer proxy() {

@@ -109,6 +109,9 @@ class VirtualIpIT {
         Scrimp before = processes.get(holder);
         Scrimp next = start(holder, VIRTUAL, "--replace");
         assertThat(before.awaitExit()).isZero();
+        // Log lines begin with their time.
+        assertThat(next.awaitLog("for DNS").split(" ", 2)[0])
+                .isLessThanOrEqualTo(before.awaitLog("has taken over").split(" ", 2)[0]);
         // On a busy machine it may have lost the address in the meantime.
         boolean held = before.stderr().stream()
                 .filter(line -> line.contains("the virtual IP"))
