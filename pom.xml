@@ -32,6 +32,7 @@
     <picocli.version>4.7.7</picocli.version>
     <semver4j.version>6.0.0</semver4j.version>
     <postgresql.version>42.7.8</postgresql.version>
+    <dnsjava.version>3.6.3</dnsjava.version>
     <jspecify.version>1.0.1</jspecify.version>
     <acme4j.version>4.0.0</acme4j.version>
     <awssdk.version>2.57.8</awssdk.version>
@@ -256,6 +257,11 @@
         <groupId>org.postgresql</groupId>
         <artifactId>postgresql</artifactId>
         <version>${postgresql.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dnsjava</groupId>
+        <artifactId>dnsjava</artifactId>
+        <version>${dnsjava.version}</version>
       </dependency>
       <dependency>
         <groupId>org.semver4j</groupId>

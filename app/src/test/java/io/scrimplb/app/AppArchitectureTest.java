@@ -8,6 +8,7 @@ final class AppArchitectureTest {
     private static final PackageTable PACKAGES = new PackageTable(
             "io.scrimplb.app",
             "state",
+            "program",
             "certificates",
             "rollout",
             "config.schema",
@@ -23,6 +24,9 @@ final class AppArchitectureTest {
             "condition",
             "tunnel",
             "metrics",
+            "dns.update",
+            "dns",
+            "vip",
             "acme",
             "health",
             "federation",
@@ -45,8 +49,9 @@ final class AppArchitectureTest {
     }
 
     @Test
-    void onlyTheAdminAddressAndTheHandoverUseNettyAndNobodyUsesJGroups() {
-        PACKAGES.checkUsers("io.netty..", "admin", "tunnel", "handover");
+    void onlyServersAndTheHandoverUseNettyAndNobodyUsesJGroups() {
+        PACKAGES.checkUsers("io.netty..", "admin", "tunnel", "dns", "handover");
+        PACKAGES.checkUsers("org.xbill..", "dns", "dns.update");
         PACKAGES.checkUsers("org.jgroups..");
     }
 }

@@ -39,6 +39,8 @@ public record LoadBalancerConfig(
         Limits limits,
         Timeouts timeouts,
         AccessLogConfig accessLog,
+        DnsConfig dns,
+        Optional<VirtualIpConfig> virtualIp,
         AlertConfig alerts,
         StoreConfig store,
         Optional<ParentsConfig> parents) {

@@ -261,6 +261,8 @@ final class LoadBalancerSchema {
                 TIMEOUTS,
                 ACCESS_LOG,
                 ALERTS,
+                DnsSchema.DNS,
+                VirtualIpSchema.VIRTUAL_IP,
                 StoreSchema.STORE,
                 PARENTS,
                 GENERATOR,
@@ -328,6 +330,8 @@ final class LoadBalancerSchema {
                         accessLog.need(TARGET),
                         accessLog.find(MAX_SIZE).orElse(0L),
                         accessLog.need(KEEP)),
+                values.find(DnsSchema.DNS).map(DnsSchema::toConfig).orElse(DnsConfig.NONE),
+                values.find(VirtualIpSchema.VIRTUAL_IP).map(VirtualIpSchema::toConfig),
                 AlertSchema.toConfig(values.need(ALERTS)),
                 StoreSchema.toConfig(values.need(StoreSchema.STORE)),
                 values.find(PARENTS).map(parents -> ParentsSchema.toConfig(parents, root)));

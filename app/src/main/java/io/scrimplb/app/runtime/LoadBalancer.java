@@ -91,6 +91,7 @@ public final class LoadBalancer implements RunningRole {
     private final Readiness readiness;
     private final ClusterPresence cluster = new ClusterPresence();
     private final FleetMonitor fleet;
+    private final EntryPoints entries;
     private final LoadBalancerDoctor doctor = new LoadBalancerDoctor(cluster);
     private final @Nullable Parents parents;
     private @Nullable AdminServer admin;
@@ -145,6 +146,7 @@ public final class LoadBalancer implements RunningRole {
                 () -> delivery.notReady(acme),
                 this::cannotServe,
                 System::nanoTime);
+        this.entries = new EntryPoints(loaded.config().loadBalancer(), state, readiness, metrics);
         this.store = Stores.start(loaded.config().loadBalancer(), config);
         this.storeProblems = new StoreProblems(store, Clock.systemUTC());
         store.listen(config::use);
@@ -202,6 +204,7 @@ public final class LoadBalancer implements RunningRole {
                 new ArrayList<>(List.of(tunnels, conditions, checks, leases, rollouts, store, doctor.outside()));
         parts.addAll(fleet.parts());
         acme.ifPresent(parts::add);
+        parts.add(entries);
         cluster.join(loaded, new ClusterEvents(parts), this::forbidOwnAddresses);
         Membership joined = cluster.joined();
         acme.ifPresent(service -> service.connect(joined));
@@ -212,6 +215,7 @@ public final class LoadBalancer implements RunningRole {
         leases.connect(joined, cluster.address().getAddress());
         certificateFiles.follow(ConfigMapper.files(loaded.config().loadBalancer()));
         metrics.membership(joined::stats);
+        entries.start(joined);
         beforeServing.run();
         List<StaticApplication> own = config.staticApplications();
         List<SavedBackend> saved = savedBackends.open();
@@ -242,7 +246,7 @@ public final class LoadBalancer implements RunningRole {
 
     /** The reasons why clients should not be sent here yet; empty if they can be. */
     List<String> notReady() {
-        return readiness.notReady();
+        return entries.cannotTakeOver();
     }
 
     ProxyServer proxy() {
@@ -268,6 +272,7 @@ public final class LoadBalancer implements RunningRole {
         problems.addAll(tunnels.problems());
         problems.addAll(fleet.problems());
         problems.addAll(parents == null ? List.of() : parents.problems());
+        problems.addAll(entries.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
     }
 
@@ -281,6 +286,11 @@ public final class LoadBalancer implements RunningRole {
     /** This member's address in the cluster. */
     public InetSocketAddress clusterAddress() {
         return cluster.address();
+    }
+
+    /** Takes a load balancer out of the DNS answers of the cluster; see {@link io.scrimplb.app.dns.DnsService#leaveOut}. */
+    public void leaveOutOfDns(String memberId, Duration time) {
+        entries.leaveOutOfDns(memberId, time);
     }
 
     /** Bound addresses of the listeners, by name. */
@@ -317,6 +327,7 @@ public final class LoadBalancer implements RunningRole {
      */
     @Override
     public boolean drain() {
+        entries.leave();
         boolean only = !released && leaveCluster();
         Duration limit = config.loaded().config().loadBalancer().timeouts().drain();
         log.info("draining: {} in flight, at most {} s", proxy.activeExchanges(), limit.toSeconds());
@@ -329,7 +340,6 @@ public final class LoadBalancer implements RunningRole {
 
     /** Returns whether it was the only load balancer. */
     private boolean leaveCluster() {
-        readiness.draining();
         if (parents != null) {
             parents.leave();
         }
@@ -355,6 +365,7 @@ public final class LoadBalancer implements RunningRole {
      */
     void release() {
         released = true;
+        entries.bequeath();
         readiness.draining();
         fleet.close();
         config.close();
@@ -379,6 +390,7 @@ public final class LoadBalancer implements RunningRole {
 
     @Override
     public void close() {
+        entries.close();
         release();
         proxy.handover().closeUnused();
         proxy.close();
