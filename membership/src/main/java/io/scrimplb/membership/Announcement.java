@@ -14,7 +14,11 @@ import org.jspecify.annotations.Nullable;
  * @param tunnel how load balancers reach the applications. Those of older versions connect to them
  */
 public record Announcement(
-        long revision, @Nullable String advertiseAddress, List<Application> applications, boolean leaving, TunnelMode tunnel) {
+        long revision,
+        @Nullable String advertiseAddress,
+        List<Application> applications,
+        boolean leaving,
+        TunnelMode tunnel) {
     /** A backend without applications. */
     public static final Announcement NONE = new Announcement(0, null, List.of());
 

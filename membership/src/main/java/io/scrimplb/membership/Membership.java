@@ -1,7 +1,7 @@
 package io.scrimplb.membership;
 
-import java.util.Optional;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /** The membership of this process in the cluster. Thread-safe. */

@@ -1,12 +1,12 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.transport.Dial;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.tunnel.TunnelHub;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.explain.Explainer;
 import io.scrimplb.proxy.explain.Explanation;
@@ -27,6 +26,7 @@ import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Shedding;
 import io.scrimplb.proxy.transport.Swept;
 import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.tunnel.TunnelHub;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;

@@ -1,12 +1,12 @@
 package io.scrimplb.proxy;
 
-import io.scrimplb.proxy.transport.Dial;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.tls.TlsContextFactory;
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.ListeningSockets;
 import java.io.IOException;
@@ -118,7 +118,12 @@ public final class RequestWarmUp {
 
     private void connect() {
         if (!result.isDone()) {
-            loops.dialer().connect(loops.loops().get(0), new Dial(proxy, CONNECT_TIMEOUT, null), new Client(), failed -> end());
+            loops.dialer()
+                    .connect(
+                            loops.loops().get(0),
+                            new Dial(proxy, CONNECT_TIMEOUT, null),
+                            new Client(),
+                            failed -> end());
         }
     }
 

@@ -65,8 +65,9 @@ final class ConfigFlags {
                 .type(String.class)
                 .arity("0..1")
                 .fallbackValue("on")
-                .description("For a machine behind NAT: requests come through connections that this backend makes. MODE is"
-                        + " on, auto (only where the direct way fails or is slower) or off")
+                .description(
+                        "For a machine behind NAT: requests come through connections that this backend makes. MODE is"
+                                + " on, auto (only where the direct way fails or is slower) or off")
                 .build();
         command.addOption(tunnel);
         return this;
@@ -95,7 +96,8 @@ final class ConfigFlags {
                 new Overrides(
                         ConfigFlags.<List<String>>value(join).orElse(List.of()),
                         ConfigFlags.<List<ApplicationFlag>>value(applications).orElse(List.of()),
-                        value(adminAddress), value(tunnel)));
+                        value(adminAddress),
+                        value(tunnel)));
     }
 
     private static <T> Optional<T> value(@Nullable OptionSpec option) {

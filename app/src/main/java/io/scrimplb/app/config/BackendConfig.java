@@ -14,7 +14,8 @@ import java.util.Optional;
  * @param applications applications without a file of their own; their names are unique
  * @param tunnel whether load balancers reach the applications through connections that this backend makes
  */
-public record BackendConfig(Optional<Path> applicationConfigDir, Duration drain, List<ApplicationConfig> applications, TunnelMode tunnel) {
+public record BackendConfig(
+        Optional<Path> applicationConfigDir, Duration drain, List<ApplicationConfig> applications, TunnelMode tunnel) {
     public BackendConfig {
         applications = List.copyOf(applications);
     }

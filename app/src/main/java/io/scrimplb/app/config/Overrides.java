@@ -23,7 +23,8 @@ import java.util.Optional;
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
  */
-public record Overrides(List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel) {
+public record Overrides(
+        List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel) {
     /** No flags. */
     public static final Overrides NONE = new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty());
 

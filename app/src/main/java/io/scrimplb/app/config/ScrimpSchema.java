@@ -1,6 +1,5 @@
 package io.scrimplb.app.config;
 
-import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.app.config.schema.EffectiveValue;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.config.schema.Key;
@@ -11,6 +10,7 @@ import io.scrimplb.app.config.schema.ValueType.ListType;
 import io.scrimplb.app.config.schema.ValueType.ObjectType;
 import io.scrimplb.app.config.schema.Values;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.JoinToken;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -230,6 +230,7 @@ final class ScrimpSchema {
                         backend.need(BACKEND_TIMEOUTS).need(BACKEND_DRAIN),
                         backend.need(APPLICATIONS).stream()
                                 .map(ApplicationSchema::toConfig)
-                                .toList(), backend.need(TUNNEL)));
+                                .toList(),
+                        backend.need(TUNNEL)));
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.app.config;
 
-import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.app.config.schema.BadValueException;
 import io.scrimplb.app.config.schema.Key;
 import io.scrimplb.app.config.schema.ProblemList;
@@ -8,6 +7,7 @@ import io.scrimplb.app.config.schema.ScalarTypes;
 import io.scrimplb.app.config.schema.ValueType.ScalarType;
 import io.scrimplb.app.config.schema.Values;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.SecretException;

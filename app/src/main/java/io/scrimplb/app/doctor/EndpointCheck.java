@@ -1,9 +1,9 @@
 package io.scrimplb.app.doctor;
 
-import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.app.doctor.ConnectProbe.Result;
 import io.scrimplb.app.registry.ApplicationStatus;
 import io.scrimplb.app.registry.EndpointStatus;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.seed.Seed;
 import java.net.InetSocketAddress;

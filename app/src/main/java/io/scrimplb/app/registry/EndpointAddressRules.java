@@ -1,10 +1,10 @@
 package io.scrimplb.app.registry;
 
-import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.seed.IpLiteral;
 import java.net.Inet6Address;
 import java.net.InetAddress;

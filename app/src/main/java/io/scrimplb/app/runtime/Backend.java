@@ -1,8 +1,5 @@
 package io.scrimplb.app.runtime;
 
-import io.scrimplb.app.registry.Problem;
-import io.scrimplb.membership.TunnelMode;
-import io.scrimplb.app.tunnel.OwnTunnels;
 import io.scrimplb.app.admin.AdminServer;
 import io.scrimplb.app.admin.AdminSources;
 import io.scrimplb.app.admin.Resource;
@@ -23,6 +20,8 @@ import io.scrimplb.app.fleet.AdminStatus;
 import io.scrimplb.app.health.ApplicationChecks;
 import io.scrimplb.app.metrics.Metrics;
 import io.scrimplb.app.registry.MemberEvent;
+import io.scrimplb.app.registry.Problem;
+import io.scrimplb.app.tunnel.OwnTunnels;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
@@ -34,6 +33,7 @@ import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.SeedProvider;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -80,7 +80,8 @@ public final class Backend implements RunningRole {
                         .cluster()
                         .advertiseAddress()
                         .map(InetAddress::getHostAddress)
-                        .orElse(null), loaded.config().backend().tunnel());
+                        .orElse(null),
+                loaded.config().backend().tunnel());
         this.status = new BackendStatus(
                 announcement,
                 loaded.config().cluster().secured(),
@@ -122,20 +123,23 @@ public final class Backend implements RunningRole {
                 new Events());
         if (config.tunnel() != TunnelMode.OFF) {
             tunnels = joining.tunnels()
-                    .map(port -> new OwnTunnels(port, loaded.config().cluster().advertiseAddress(), this::adminAddress));
+                    .map(port ->
+                            new OwnTunnels(port, loaded.config().cluster().advertiseAddress(), this::adminAddress));
             metrics.tunnels(() -> tunnels.map(OwnTunnels::count).orElse(0));
         }
         membership = joining;
         announce(announcement.current());
         // Behind a tunnel, nobody needs this host's address.
-        ClusterAddress.search(loaded.config()).filter(search -> config.tunnel() != TunnelMode.ON).ifPresent(search -> {
-            InetAddress first = joining.view().self().address().getAddress();
-            boolean elsewhere = !first.isLoopbackAddress() || provider.hasOtherHosts();
-            addressWatcher = AddressWatcher.start(
-                    AdvertisedAddress.ofThisHost(first, search),
-                    () -> elsewhere || seesOtherHosts(joining.view()),
-                    this::moved);
-        });
+        ClusterAddress.search(loaded.config())
+                .filter(search -> config.tunnel() != TunnelMode.ON)
+                .ifPresent(search -> {
+                    InetAddress first = joining.view().self().address().getAddress();
+                    boolean elsewhere = !first.isLoopbackAddress() || provider.hasOtherHosts();
+                    addressWatcher = AddressWatcher.start(
+                            AdvertisedAddress.ofThisHost(first, search),
+                            () -> elsewhere || seesOtherHosts(joining.view()),
+                            this::moved);
+                });
         metrics.membership(joining::stats);
         metrics.members(role -> BackendStatus.count(membership, role));
         admin = AdminAddress.start(

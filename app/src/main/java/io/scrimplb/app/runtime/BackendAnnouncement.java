@@ -1,11 +1,11 @@
 package io.scrimplb.app.runtime;
 
-import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.config.ApplicationDirectory;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.TunnelMode;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -36,7 +36,9 @@ final class BackendAnnouncement {
         this.current = new Announcement(
                 1,
                 advertiseAddress,
-                this.configured.stream().map(ApplicationConfig::toApplication).toList(), false, tunnel);
+                this.configured.stream().map(ApplicationConfig::toApplication).toList(),
+                false,
+                tunnel);
     }
 
     synchronized Announcement current() {

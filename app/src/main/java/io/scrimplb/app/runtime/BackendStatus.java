@@ -18,7 +18,6 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** The status that a backend's admin address shows. Thread-safe. */
@@ -74,8 +73,7 @@ final class BackendStatus {
         return refusals;
     }
 
-    AdminStatus adminStatus(
-            @Nullable Membership membership, @Nullable AddressWatcher address, List<Problem> others) {
+    AdminStatus adminStatus(@Nullable Membership membership, @Nullable AddressWatcher address, List<Problem> others) {
         return new AdminStatus(
                 Version.current(),
                 "backend",

@@ -1,6 +1,5 @@
 package io.scrimplb.app.runtime;
 
-import io.scrimplb.app.tunnel.TunnelledBackends;
 import io.scrimplb.app.accesslog.RequestLogs;
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.admin.AdminServer;
@@ -35,6 +34,7 @@ import io.scrimplb.app.registry.StaticApplication;
 import io.scrimplb.app.rollout.service.RolloutService;
 import io.scrimplb.app.state.StateDirectory;
 import io.scrimplb.app.store.ClusterStore;
+import io.scrimplb.app.tunnel.TunnelledBackends;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;

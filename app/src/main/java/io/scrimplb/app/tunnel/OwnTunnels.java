@@ -1,7 +1,5 @@
 package io.scrimplb.app.tunnel;
 
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.CompletableFuture;
 import io.scrimplb.app.registry.Problem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
@@ -23,6 +21,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** The tunnels of this backend: to which load balancers they lead, and what may be reached through them. Thread-safe. */
@@ -82,17 +82,21 @@ public final class OwnTunnels implements AutoCloseable {
                                 ? List.of(current, LOOPBACK, LOOPBACK6)
                                 : List.of(LOOPBACK, LOOPBACK6));
         Map<Integer, List<InetSocketAddress>> next = new HashMap<>();
-        announcement.applications().forEach(application -> next.put(
-                application.applicationPort(),
-                hosts.stream()
-                        .distinct()
-                        .map(host -> new InetSocketAddress(host, application.applicationPort()))
-                        .toList()));
+        announcement
+                .applications()
+                .forEach(application -> next.put(
+                        application.applicationPort(),
+                        hosts.stream()
+                                .distinct()
+                                .map(host -> new InetSocketAddress(host, application.applicationPort()))
+                                .toList()));
         applications = next;
     }
 
     private List<InetSocketAddress> addressesOf(int applicationPort) {
-        return admin.get().filter(address -> address.getPort() == applicationPort).isPresent()
+        return admin.get()
+                        .filter(address -> address.getPort() == applicationPort)
+                        .isPresent()
                 ? List.of()
                 : applications.getOrDefault(applicationPort, List.of());
     }
@@ -103,7 +107,8 @@ public final class OwnTunnels implements AutoCloseable {
             if (member.role() == Role.LOAD_BALANCER) {
                 InetSocketAddress known = present.get(member.id());
                 InetSocketAddress now = port.addressOf(member);
-                // While the connection of the cluster is down, only the advertised address is known, which may not work.
+                // While the connection of the cluster is down, only the advertised address is known, which may not
+                // work.
                 next.put(member.id(), known != null && now.equals(member.address()) ? known : now);
             }
         }
@@ -113,7 +118,8 @@ public final class OwnTunnels implements AutoCloseable {
         present = next;
         follow();
         if (!absent.isEmpty()) {
-            CompletableFuture.delayedExecutor(ABSENT_FOR.toSeconds() + 1, TimeUnit.SECONDS).execute(this::follow);
+            CompletableFuture.delayedExecutor(ABSENT_FOR.toSeconds() + 1, TimeUnit.SECONDS)
+                    .execute(this::follow);
         }
     }
 
@@ -139,7 +145,8 @@ public final class OwnTunnels implements AutoCloseable {
                     .filter(outage -> outage.since().isBefore(late))
                     .ifPresent(outage -> problems.add(new Problem(
                             "tunnel to " + AddressText.of(address),
-                            "is down (" + outage.reason() + "), so that load balancer cannot send requests through it: check that"
+                            "is down (" + outage.reason()
+                                    + "), so that load balancer cannot send requests through it: check that"
                                     + " it is reached at this address, and that it is not of an older version",
                             outage.since())));
         }

@@ -57,8 +57,14 @@ final class PathChoice {
         } else if (alive.stream().anyMatch(port -> port.tunnel().isEmpty())) {
             choose(true);
         } else {
-            long directNanos = alive.stream().mapToLong(port -> port.direct().orElseThrow()).min().orElseThrow();
-            long tunnelNanos = alive.stream().mapToLong(port -> port.tunnel().orElseThrow()).min().orElseThrow();
+            long directNanos = alive.stream()
+                    .mapToLong(port -> port.direct().orElseThrow())
+                    .min()
+                    .orElseThrow();
+            long tunnelNanos = alive.stream()
+                    .mapToLong(port -> port.tunnel().orElseThrow())
+                    .min()
+                    .orElseThrow();
             boolean better = directNanos <= tunnelNanos + MARGIN_NANOS;
             if (first || better == direct || ++dissenting >= AGREEING) {
                 choose(better);

@@ -150,7 +150,11 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
         // Not on the event loop that has the last answer, which must not wait for the lock.
         var unused = CompletableFuture.allOf(samples.toArray(CompletableFuture<?>[]::new))
                 .thenRunAsync(
-                        () -> measured(backend, direct, ports, samples.stream().map(CompletableFuture::join).toList()),
+                        () -> measured(
+                                backend,
+                                direct,
+                                ports,
+                                samples.stream().map(CompletableFuture::join).toList()),
                         timer);
     }
 
@@ -165,7 +169,8 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
     }
 
     private boolean isFailing(InetAddress host, List<Integer> ports) {
-        Set<String> failing = proxy.failing().stream().map(FailingEndpoint::address).collect(Collectors.toSet());
+        Set<String> failing =
+                proxy.failing().stream().map(FailingEndpoint::address).collect(Collectors.toSet());
         return ports.stream().anyMatch(port -> failing.contains(Endpoint.label(new InetSocketAddress(host, port))));
     }
 

@@ -216,7 +216,8 @@ class ConfigLoaderTest {
         SeedSourceConfig seedSource = Loading.text(
                         directory, "scrimp.json", "{\"provider\": \"s3\", \"provider-config\": {\"bucket\": \"b\"}}")
                 .as(Role.BACKEND)
-                .flags(new Overrides(List.of("10.0.0.1", "[fd00::1]:9998"), List.of(), Optional.empty(), Optional.empty()))
+                .flags(new Overrides(
+                        List.of("10.0.0.1", "[fd00::1]:9998"), List.of(), Optional.empty(), Optional.empty()))
                 .load()
                 .config()
                 .seedSource();
@@ -251,7 +252,8 @@ class ConfigLoaderTest {
                 .flags(new Overrides(
                         List.of(),
                         List.of(ApplicationFlag.parse("b=3"), ApplicationFlag.parse("c=4,c.example.com@8443")),
-                        Optional.empty(), Optional.empty()))
+                        Optional.empty(),
+                        Optional.empty()))
                 .load()
                 .config()
                 .backend()

@@ -53,6 +53,7 @@ class BigBodiesIT {
     void start() throws Exception {
         origin = rig.closing(new BigBodyEndpoint());
         port = Ports.listen();
+        int originPort = origin.port();
         balancer = new Site(rig, directory)
                 .balancer(
                         config -> {
@@ -60,7 +61,7 @@ class BigBodiesIT {
                                     .putArray("static-backends")
                                     .addObject();
                             big.put("name", "big").put("listen-port", port);
-                            big.putArray("addresses").add("127.0.0.1:" + origin.port());
+                            big.putArray("addresses").add("127.0.0.1:" + originPort);
                         },
                         "-Xmx48m",
                         "-XX:MaxDirectMemorySize=32m",

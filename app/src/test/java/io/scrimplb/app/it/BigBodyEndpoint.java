@@ -1,6 +1,5 @@
 package io.scrimplb.app.it;
 
-import org.jspecify.annotations.Nullable;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -9,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /** An application that gives and takes bodies too big to keep: both ends know the bytes by their checksum only. */
 final class BigBodyEndpoint implements AutoCloseable {

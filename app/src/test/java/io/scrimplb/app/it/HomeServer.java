@@ -1,6 +1,5 @@
 package io.scrimplb.app.it;
 
-import java.util.concurrent.locks.LockSupport;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -9,6 +8,7 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 
 /** The application of {@link TunnelIT}, and its client for what curl cannot do. Each runs in a process of its own, on its host. */
 final class HomeServer {
@@ -62,8 +62,8 @@ final class HomeServer {
         }
 
         private static void tell(String what, boolean whole, long bytes, long startNanos) {
-            System.out.println(
-                    what + (whole ? " whole, " : " damaged, ") + bytes * 1_000 / (System.nanoTime() - startNanos) + " MB/s");
+            System.out.println(what + (whole ? " whole, " : " damaged, ")
+                    + bytes * 1_000 / (System.nanoTime() - startNanos) + " MB/s");
         }
     }
 
@@ -76,7 +76,8 @@ final class HomeServer {
         /** @param args port on loopback, domain */
         public static void main(String[] args) throws IOException {
             while (System.in.available() == 0) {
-                System.out.println(HttpClientConnection.get(Integer.parseInt(args[0]), args[1], "/").status());
+                System.out.println(HttpClientConnection.get(Integer.parseInt(args[0]), args[1], "/")
+                        .status());
                 LockSupport.parkNanos(PAUSE_NANOS);
             }
         }

@@ -70,7 +70,10 @@ class TunnelIT {
 
     private Scrimp backend(String host, String... flags) throws IOException {
         JoinToken token = JoinToken.create(
-                secret, Role.BACKEND, new Claims(List.of(), List.of(new PortRange(8080, 8500))), Instant.now().plusSeconds(3_600));
+                secret,
+                Role.BACKEND,
+                new Claims(List.of(), List.of(new PortRange(8080, 8500))),
+                Instant.now().plusSeconds(3_600));
         List<String> arguments = new ArrayList<>(List.of("backend", "--join", fabric.address(1), "--app", SHOP));
         arguments.addAll(List.of(flags));
         return rig.scrimp(arguments.toArray(String[]::new))
@@ -81,7 +84,14 @@ class TunnelIT {
 
     private String page(String from, int loadBalancer, int seconds) throws Exception {
         return fabric.output(
-                from, "curl", "-s", "-m", "" + seconds, "-H", "Host: shop.test", fabric.address(loadBalancer) + ":8080");
+                from,
+                "curl",
+                "-s",
+                "-m",
+                "" + seconds,
+                "-H",
+                "Host: shop.test",
+                fabric.address(loadBalancer) + ":8080");
     }
 
     private Duration served(int... loadBalancers) {
@@ -110,7 +120,11 @@ class TunnelIT {
         fabric.host("router", ROUTER);
         fabric.behindNat("home", "router");
         rig.applications(HomeServer.class, fabric, "home", "127.0.0.1", "8081");
-        String[] database = {"--tunnel", "--app", "db=" + PostgresServer.create(rig, fabric.on("home")).port() + "/tcp@8500"};
+        String[] database = {
+            "--tunnel",
+            "--app",
+            "db=" + PostgresServer.create(rig, fabric.on("home")).port() + "/tcp@8500"
+        };
         Scrimp first = loadBalancer("lb1");
         Scrimp backend = backend("home", database);
         served(1);
@@ -123,7 +137,8 @@ class TunnelIT {
         assertThat(visitor.stdout()).hasSize(3).allMatch(line -> line.contains(" whole"));
         Figures.tell("through a tunnel", String.join("; ", visitor.stdout()));
         String overTcp = "postgresql://alice:" + PostgresServer.PASSWORD + "@" + fabric.address(2) + ":8500/scrimp";
-        assertThat(fabric.output("client", "psql", "-XAt", "-c", "SELECT repeat('x', 1000000)", overTcp).strip())
+        assertThat(fabric.output("client", "psql", "-XAt", "-c", "SELECT repeat('x', 1000000)", overTcp)
+                        .strip())
                 .hasSize(1_000_000);
 
         fabric.flushNat("router", ROUTER);
@@ -153,7 +168,9 @@ class TunnelIT {
         served(1, 2);
         visitors.say("stop");
         assertThat(visitors.awaitExit()).isZero();
-        Figures.tell("requests while the load balancer is replaced and the backend restarts", "" + visitors.stdout().size());
+        Figures.tell(
+                "requests while the load balancer is replaced and the backend restarts",
+                "" + visitors.stdout().size());
         assertThat(visitors.stdout()).isNotEmpty().containsOnly("200");
     }
 

@@ -1,6 +1,5 @@
 package io.scrimplb.app.runtime;
 
-import io.scrimplb.membership.TunnelMode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
@@ -17,9 +16,9 @@ import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelMode;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -29,7 +28,8 @@ class BackendStatusTest {
 
     @Test
     void theStatusShowsWhatTheBackendAndTheLoadBalancersMayOffer() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, LIMITS);
+        BackendStatus status =
+                new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, LIMITS);
 
         AdminStatus shown = status.adminStatus(
                 seeing(SELF, member("lb", Role.LOAD_BALANCER), member("other", Role.BACKEND)), null, List.of());
@@ -42,7 +42,8 @@ class BackendStatusTest {
 
     @Test
     void problemsOfTheClusterAreShown() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
+        BackendStatus status =
+                new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
 
         status.troubled("the seed 203.0.113.7:9999 belongs to a cluster with another secret");
 
@@ -54,7 +55,8 @@ class BackendStatusTest {
 
     @Test
     void theReasonWhyNoLoadBalancerIsFoundIsAProblemUntilOneIs() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
+        BackendStatus status =
+                new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
         status.notFound("the cluster 'scrimp' is not found at the seed 203.0.113.7:9999");
         status.troubled("application blog is left out");
 
@@ -67,7 +69,8 @@ class BackendStatusTest {
 
     @Test
     void refusalsAreProblemsUntilTheLoadBalancerWithdrawsThemOrLeaves() {
-        BackendStatus status = new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
+        BackendStatus status =
+                new BackendStatus(new BackendAnnouncement(List.of(), null, TunnelMode.OFF), true, Claims.UNLIMITED);
         Member one = member("lb1", Role.LOAD_BALANCER);
         Member two = member("lb2", Role.LOAD_BALANCER);
 

@@ -67,8 +67,8 @@ public final class OwnAnnouncement {
                         "application " + application.name() + " is announced only once: there are two with this name");
             }
         }
-        Announcement checked =
-                new Announcement(requested.revision(), requested.advertiseAddress(), good, requested.leaving(), requested.tunnel());
+        Announcement checked = new Announcement(
+                requested.revision(), requested.advertiseAddress(), good, requested.leaving(), requested.tunnel());
         int fitting = codec.fitting(checked, token);
         if (fitting < good.size()) {
             problems.add("only the first " + fitting + " of " + good.size()
@@ -81,7 +81,8 @@ public final class OwnAnnouncement {
                 Math.max(requested.revision(), current.revision() + 1),
                 requested.advertiseAddress(),
                 good,
-                requested.leaving(), requested.tunnel());
+                requested.leaving(),
+                requested.tunnel());
         boolean same = current.applications().equals(next.applications())
                 && current.leaving() == next.leaving()
                 && current.tunnel() == next.tunnel()

@@ -1,7 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import io.scrimplb.membership.TunnelPort;
-import java.util.Optional;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
@@ -14,6 +12,7 @@ import io.scrimplb.membership.MembershipException.Reason;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelPort;
 import io.scrimplb.membership.announce.AnnouncementExchange;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.MemberNetwork;
@@ -23,6 +22,7 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;

@@ -1,7 +1,6 @@
 package io.scrimplb.membership.transport;
 
 import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
@@ -22,7 +21,6 @@ final class Connector {
      */
     private static final WriteBufferWaterMark WRITE_BUFFER = new WriteBufferWaterMark(2 * 1024 * 1024, 4 * 1024 * 1024);
 
-
     private final EventLoop loop;
     private final Connections connections;
     private final JoinPolicy policy;
@@ -36,7 +34,12 @@ final class Connector {
      * @param connections gets each new connection, and hears what becomes of it
      * @param tunnels null in a cluster without a secret
      */
-    Connector(EventLoop loop, Connections connections, JoinPolicy policy, TlsHandshakes handshakes, @Nullable Tunnels tunnels) {
+    Connector(
+            EventLoop loop,
+            Connections connections,
+            JoinPolicy policy,
+            TlsHandshakes handshakes,
+            @Nullable Tunnels tunnels) {
         this.loop = loop;
         this.connections = connections;
         this.policy = policy;

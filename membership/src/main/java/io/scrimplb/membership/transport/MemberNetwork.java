@@ -1,7 +1,5 @@
 package io.scrimplb.membership.transport;
 
-import io.scrimplb.membership.TunnelPort;
-import java.util.Optional;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.nio.NioIoHandler;
@@ -9,11 +7,13 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.TunnelPort;
 import io.scrimplb.membership.trust.Credentials;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -70,7 +70,11 @@ public final class MemberNetwork implements AutoCloseable {
         this.connections = new Connections(id);
         this.tunnels = credentials == null ? null : new Tunnels(credentials, handshakes, connections);
         this.connector = new Connector(
-                loop, connections, new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC()), handshakes, tunnels);
+                loop,
+                connections,
+                new JoinPolicy(spec.clusterName(), versions, self, Clock.systemUTC()),
+                handshakes,
+                tunnels);
         // Not earlier: a connection needs everything above.
         server.config().setAutoRead(true);
         loop.scheduleWithFixedDelay(connections::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);

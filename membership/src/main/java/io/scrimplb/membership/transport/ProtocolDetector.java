@@ -1,10 +1,10 @@
 package io.scrimplb.membership.transport;
 
-import org.jspecify.annotations.Nullable;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.util.ReferenceCountUtil;
+import org.jspecify.annotations.Nullable;
 
 /**
  * First in the pipeline until the connection is open. Tells TLS from plain frames by the first byte, so that members

@@ -37,7 +37,9 @@ final class TunnelTls {
     static void addClient(Credentials credentials, Channel channel) throws SSLException {
         Credentials.EngineParts parts = credentials.engineParts();
         SSLEngine engine = engine(
-                SslContextBuilder.forClient().keyManager(parts.keys()).endpointIdentificationAlgorithm(null), parts, true);
+                SslContextBuilder.forClient().keyManager(parts.keys()).endpointIdentificationAlgorithm(null),
+                parts,
+                true);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setServerNames(List.of(parts.serverName()));
         engine.setSSLParameters(parameters);
@@ -48,7 +50,8 @@ final class TunnelTls {
     /** With a context of its own, so that nothing can be resumed and every handshake verifies certificates. */
     private static SSLEngine engine(SslContextBuilder side, Credentials.EngineParts parts, boolean nativeTls)
             throws SSLException {
-        SslContext context = side.sslProvider(nativeTls && OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
+        SslContext context = side.sslProvider(
+                        nativeTls && OpenSsl.isAvailable() ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
                 .trustManager(parts.trust())
                 .protocols("TLSv1.3")
                 .applicationProtocolConfig(new ApplicationProtocolConfig(
@@ -91,7 +94,11 @@ final class TunnelTls {
 
         private boolean hasSecret() {
             try {
-                return credentials.proofOf(tls.engine().getSession()).grant().role().isEmpty();
+                return credentials
+                        .proofOf(tls.engine().getSession())
+                        .grant()
+                        .role()
+                        .isEmpty();
             } catch (TrustException e) {
                 return false;
             }

@@ -88,7 +88,9 @@ final class Tunnels implements TunnelPort {
             channel.config().<ReadSizes>getRecvByteBufAllocator().forBulk();
             String member = MemberAddress.id(proof.memberId(), Role.BACKEND).toString();
             // Netty tells the handlers of the old loop in a task, which has to come first.
-            channel.deregister().addListener(done -> channel.eventLoop().execute(() -> to.tunnels().accept(member, channel)));
+            channel.deregister()
+                    .addListener(done ->
+                            channel.eventLoop().execute(() -> to.tunnels().accept(member, channel)));
         });
     }
 
@@ -113,7 +115,8 @@ final class Tunnels implements TunnelPort {
                 SslHandler tls = handshakes.server(TunnelTls.server(credentials, to.nativeTls()));
                 ctx.pipeline().replace(this, TlsHandshakes.HANDLER, tls);
             } else {
-                // Nobody's fault, so without a word: a backend may see a load balancer before that has finished its start.
+                // Nobody's fault, so without a word: a backend may see a load balancer before that has finished its
+                // start.
                 ctx.close();
             }
         }

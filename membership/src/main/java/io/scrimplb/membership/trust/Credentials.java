@@ -1,8 +1,5 @@
 package io.scrimplb.membership.trust;
 
-import javax.net.ssl.SNIServerName;
-import javax.net.ssl.TrustManager;
-import javax.net.ssl.KeyManager;
 import io.scrimplb.membership.trust.IdentityChooser.Identity;
 import io.scrimplb.membership.trust.TrustException.Reason;
 import java.security.KeyPair;
@@ -16,10 +13,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
+import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -1,7 +1,5 @@
 package io.scrimplb.membership.wire;
 
-import io.scrimplb.membership.TunnelMode;
-import java.util.Locale;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -11,6 +9,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.IpLiteral;
 import io.scrimplb.seed.JsonErrorText;
 import io.scrimplb.seed.JsonTrees;
@@ -19,6 +18,7 @@ import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -272,7 +272,8 @@ public final class WireCodec {
                 revision.longValue(),
                 address == null || address.isNull() ? null : address.textValue(),
                 good,
-                leaving != null && leaving.booleanValue(), tunnel(json.path(TUNNEL).asText()));
+                leaving != null && leaving.booleanValue(),
+                tunnel(json.path(TUNNEL).asText()));
         WireMessage message = kind == Kind.KNOWLEDGE && member != null
                 ? new WireMessage.Knowledge(member.textValue(), announcement, facts)
                 : new WireMessage.Announce(announcement);

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.check;
 
-import io.scrimplb.proxy.transport.Dial;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -16,6 +15,7 @@ import io.scrimplb.proxy.spec.StatusRange;
 import io.scrimplb.proxy.tls.EndpointTls;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.ProxyHeader;
@@ -68,7 +68,8 @@ public final class HealthRequest {
         byte[] header = connection.proxyProtocol() == ProxyProtocol.NONE
                 ? null
                 : ProxyHeader.ownConnection(connection.proxyProtocol());
-        channel = loops.dialer().connect(loop, new Dial(endpoint.address(), timeout, header), handler, this::connectFailed)
+        channel = loops.dialer()
+                .connect(loop, new Dial(endpoint.address(), timeout, header), handler, this::connectFailed)
                 .channel();
     }
 

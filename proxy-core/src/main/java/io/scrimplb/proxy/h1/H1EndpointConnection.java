@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.h1;
 
-import io.scrimplb.proxy.transport.Dialer;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -17,6 +16,7 @@ import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.MessageExcerpt;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.TrailerFields;
+import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.upstream.Connecting;
 import io.scrimplb.proxy.upstream.ConnectionPools;

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.h2;
 
-import io.scrimplb.proxy.transport.Dialer;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ConnectTimeoutException;
@@ -14,6 +13,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.OutgoingRequest;
+import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import java.io.IOException;
 import java.time.Duration;

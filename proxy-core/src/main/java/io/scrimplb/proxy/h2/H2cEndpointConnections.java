@@ -1,10 +1,10 @@
 package io.scrimplb.proxy.h2;
 
-import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.exchange.EndpointConnections;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.upstream.Connecting;
 import io.scrimplb.proxy.upstream.Upstream;

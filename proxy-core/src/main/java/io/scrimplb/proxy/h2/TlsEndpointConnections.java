@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.h2;
 
-import io.scrimplb.proxy.transport.Dial;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -14,6 +13,7 @@ import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.h1.H1Resources;
 import io.scrimplb.proxy.tls.EndpointTls;
 import io.scrimplb.proxy.tls.EndpointTlsException;
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.upstream.Connecting;
@@ -97,7 +97,8 @@ public final class TlsEndpointConnections implements EndpointConnections {
         Loop loop = h2.loop();
         ChannelHandler handlers =
                 made.tls.handlers(loop, made.endpoint.address(), made.timeout, made, made::connectFailed);
-        loops.dialer().connect(loop, new Dial(made.endpoint.address(), made.timeout, header), handlers, made::connectFailed);
+        loops.dialer()
+                .connect(loop, new Dial(made.endpoint.address(), made.timeout, header), handlers, made::connectFailed);
     }
 
     /** Waits for the handshake of one connection, then installs the handler for the protocol that the endpoint chose. */

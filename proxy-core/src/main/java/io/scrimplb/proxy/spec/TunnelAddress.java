@@ -19,8 +19,10 @@ public final class TunnelAddress {
     /** @param host any number; it becomes the second half of the address */
     public static InetAddress of(long host) {
         try {
-            return InetAddress.getByAddress(
-                    ByteBuffer.allocate(2 * Long.BYTES).putLong(PREFIX).putLong(host).array());
+            return InetAddress.getByAddress(ByteBuffer.allocate(2 * Long.BYTES)
+                    .putLong(PREFIX)
+                    .putLong(host)
+                    .array());
         } catch (UnknownHostException e) {
             throw new IllegalStateException("an IPv6 address has 16 bytes", e);
         }

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tcp;
 
-import io.scrimplb.proxy.transport.Dial;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -21,6 +20,7 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.Trouble;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.ProxyHeader;
@@ -204,12 +204,13 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
         ProxyProtocol told =
                 endpoint.isChild() ? ProxyProtocol.V2 : to.connection().proxyProtocol();
         byte[] header = told == ProxyProtocol.NONE ? null : ProxyHeader.encode(told, ClientAddresses.of(client));
-        connecting = loops.dialer().connect(loop, new Dial(endpoint.address(), connectTimeout, header), begin, cause -> {
-            if (race.end(endpoint.state()) != null) {
-                attempt.connectFailed(endpoint, cause);
-                goOn(client, to);
-            }
-        });
+        connecting = loops.dialer()
+                .connect(loop, new Dial(endpoint.address(), connectTimeout, header), begin, cause -> {
+                    if (race.end(endpoint.state()) != null) {
+                        attempt.connectFailed(endpoint, cause);
+                        goOn(client, to);
+                    }
+                });
     }
 
     private void goOn(Channel client, Upstream to) {

@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.tls;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelInitializer;
-import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.scrimplb.proxy.transport.Loop;

@@ -24,7 +24,9 @@ public final class ConnectFailures {
      * host is running; an application that stops refuses new connections but completes its requests.
      */
     public static boolean isSilent(Throwable cause) {
-        return blameEndpoint(cause) && !(cause instanceof TunnelException) && !String.valueOf(cause.getMessage()).contains("refused");
+        return blameEndpoint(cause)
+                && !(cause instanceof TunnelException)
+                && !String.valueOf(cause.getMessage()).contains("refused");
     }
 
     /** A short reason without the address. */

@@ -1,26 +1,12 @@
 package io.scrimplb.proxy.transport;
 
-import io.netty.bootstrap.Bootstrap;
-import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ChannelInitializer;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.EventExecutor;
-import io.scrimplb.proxy.endpoint.Endpoint;
-import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +26,6 @@ public final class EventLoops implements AutoCloseable {
      * connection can hold. Half a megabyte is enough for 400 Mbit/s at 10 ms.
      */
     public static final int RECEIVE_BUFFER_BYTES = 256 * 1024;
-
 
     private static final Logger log = LoggerFactory.getLogger(EventLoops.class);
 

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tunnel;
 
-import java.util.function.BooleanSupplier;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
@@ -18,6 +17,7 @@ import io.scrimplb.proxy.transport.Loop;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import java.util.function.IntFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -150,9 +150,9 @@ final class AgentConnection extends TunnelConnection {
             side.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
         }
         loop.executor().register(client);
-        client.connect(application.remoteAddress()).addListener(done -> new ByteRelay(
-                        loop, client, application, Long.MAX_VALUE, UNCOUNTED)
-                .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER));
+        client.connect(application.remoteAddress())
+                .addListener(done -> new ByteRelay(loop, client, application, Long.MAX_VALUE, UNCOUNTED)
+                        .start(Unpooled.EMPTY_BUFFER, Unpooled.EMPTY_BUFFER));
     }
 
     /** First in the pipeline of a connection to an application. */
@@ -176,7 +176,8 @@ final class AgentConnection extends TunnelConnection {
         /** An application that refuses an upload may have answered before it stopped reading, so a failed write ends nothing. */
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-            boolean writeFailed = ctx.channel().isActive() && ctx.channel().unsafe().outboundBuffer() == null;
+            boolean writeFailed =
+                    ctx.channel().isActive() && ctx.channel().unsafe().outboundBuffer() == null;
             if (!writeFailed) {
                 ctx.fireExceptionCaught(cause);
             }

@@ -1,21 +1,18 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.ChannelFuture;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.transport.ConnectFailures;
-import io.scrimplb.proxy.transport.Dial;
-import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;

@@ -6,7 +6,6 @@ import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.net.ConnectException;
 import java.util.function.Consumer;
 
 /** A connection of a tunnel at the load balancer, which opens the streams. Used on the thread of the tunnels. */

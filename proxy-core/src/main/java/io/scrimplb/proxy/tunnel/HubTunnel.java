@@ -1,9 +1,8 @@
 package io.scrimplb.proxy.tunnel;
 
-import java.net.InetSocketAddress;
-import java.net.InetAddress;
 import io.netty.channel.Channel;
-import java.net.ConnectException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

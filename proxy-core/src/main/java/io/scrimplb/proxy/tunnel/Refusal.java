@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.scrimplb.proxy.transport.TunnelException;
 import io.netty.channel.ConnectTimeoutException;
+import io.scrimplb.proxy.transport.TunnelException;
 import java.net.ConnectException;
 import org.jspecify.annotations.Nullable;
 

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.scrimplb.proxy.transport.TunnelException;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.AbstractChannel;
 import io.netty.channel.ChannelConfig;
@@ -14,6 +13,7 @@ import io.netty.channel.DefaultChannelConfig;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.scrimplb.proxy.transport.TunnelException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
@@ -288,10 +288,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
         remote = to;
         connecting = promise;
         Future<?> deadline = eventLoop()
-                .schedule(
-                        () -> promise.tryFailure(late()),
-                        options.getConnectTimeoutMillis(),
-                        TimeUnit.MILLISECONDS);
+                .schedule(() -> promise.tryFailure(late()), options.getConnectTimeoutMillis(), TimeUnit.MILLISECONDS);
         promise.addListener(done -> {
             deadline.cancel(false);
             if (!done.isSuccess()) {

@@ -88,7 +88,8 @@ public final class TunnelAgent implements AutoCloseable {
     }
 
     private AgentConnection begin(Channel channel, int slot, Runnable changed) {
-        AgentConnection connection = new AgentConnection(channel, slot, loops, budget, applications, this::isOverfull, changed);
+        AgentConnection connection =
+                new AgentConnection(channel, slot, loops, budget, applications, this::isOverfull, changed);
         connections.add(connection);
         channel.closeFuture().addListener(closed -> {
             connections.remove(connection);

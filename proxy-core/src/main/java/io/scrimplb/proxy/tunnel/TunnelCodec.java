@@ -45,10 +45,7 @@ final class TunnelCodec extends Http2ConnectionHandler {
     /** Netty would send GOAWAY and wait. After any fault, a new connection is quicker. */
     @Override
     protected void onConnectionError(
-            ChannelHandlerContext context,
-            boolean outbound,
-            Throwable cause,
-            Http2Exception fault) {
+            ChannelHandlerContext context, boolean outbound, Throwable cause, Http2Exception fault) {
         context.fireExceptionCaught(cause);
         LingeringClose.reset(context.channel());
     }

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.scrimplb.proxy.transport.TunnelException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -20,7 +19,7 @@ import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.LingeringClose;
-import java.net.ConnectException;
+import io.scrimplb.proxy.transport.TunnelException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Future;

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tunnel;
 
-import java.util.Optional;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.spec.TunnelAddress;
@@ -14,6 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;

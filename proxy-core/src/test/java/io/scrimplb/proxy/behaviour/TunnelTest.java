@@ -142,7 +142,8 @@ final class TunnelTest {
 
         assertThat(client.get("secure.test", "/").text()).isEqualTo("secure");
         assertThat(client.get("told.test", "/").status()).isEqualTo(200);
-        assertThat(told.told()).anyMatch(line -> line.contains("/" + client.localAddress().getPort() + " "));
+        assertThat(told.told())
+                .anyMatch(line -> line.contains("/" + client.localAddress().getPort() + " "));
     }
 
     @Test
@@ -158,7 +159,8 @@ final class TunnelTest {
 
     @Test
     void aRequestGivesUpOnATunnelThatDoesNotCome() throws Exception {
-        proxy.swap(SpecBuilder.webTo(named("home")).connect(Duration.ofMillis(100)).queue(SpecBuilder.NO_WAITING));
+        proxy.swap(
+                SpecBuilder.webTo(named("home")).connect(Duration.ofMillis(100)).queue(SpecBuilder.NO_WAITING));
 
         assertThat(proxy.client().get("a.test", "/").status()).isEqualTo(502);
     }
@@ -193,7 +195,8 @@ final class TunnelTest {
         AtomicInteger forgottenBelow = new AtomicInteger();
         AcceptingSocket nat = proxy.with(AcceptingSocket.start("nat", (inside, number) -> {
             int own = relayed.getAndIncrement();
-            try (Socket outside = new Socket(tunnel.port().getAddress(), tunnel.port().getPort())) {
+            try (Socket outside =
+                    new Socket(tunnel.port().getAddress(), tunnel.port().getPort())) {
                 Thread back = new Thread(() -> pass(outside, inside, own, forgottenBelow));
                 back.setDaemon(true);
                 back.start();
@@ -231,7 +234,8 @@ final class TunnelTest {
     void aLoadBalancerThatGoesAwayKeepsItsTunnelWhileItsSuccessorGetsOne() throws Exception {
         backend();
         proxy.swap(SpecBuilder.webTo(named("home")));
-        ProxyServer successor = proxy.with(ProxyServer.create(ProxyOptions.defaults().withEventLoops(1)));
+        ProxyServer successor =
+                proxy.with(ProxyServer.create(ProxyOptions.defaults().withEventLoops(1)));
 
         tunnel.leadTo(successor.tunnels());
         proxy.server().tunnels().goAway();
@@ -275,7 +279,8 @@ final class TunnelTest {
         tunnel.awaitOpen();
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.named("home"));
         proxy.swap(SpecBuilder.tcpTo(tunnel.announce(endpoint.address())).queue(SpecBuilder.NO_WAITING));
-        InetSocketAddress port = proxy.server().boundListeners().values().iterator().next();
+        InetSocketAddress port =
+                proxy.server().boundListeners().values().iterator().next();
         List<RawClient> two = List.of(proxy.with(RawClient.connect(port)), proxy.with(RawClient.connect(port)));
         for (RawClient client : two) {
             assertThat(client.get("a.test", "/").text()).isEqualTo("home");
@@ -334,8 +339,9 @@ final class TunnelTest {
                 assertThat(response.text()).isEqualTo("small");
             }
             times.sort(null);
-            System.out.println("FIGURE small request beside 80 stalled downloads: median " + times.get(10).toNanos() / 1000
-                    + " us, longest " + times.get(20).toNanos() / 1000 + " us");
+            System.out.println("FIGURE small request beside 80 stalled downloads: median "
+                    + times.get(10).toNanos() / 1000 + " us, longest "
+                    + times.get(20).toNanos() / 1000 + " us");
             assertThat(times.get(10)).isLessThan(delay.added(Duration.ofMillis(50)));
         }
         assertThat(endpoint.open()).as("none of the downloads was cut").isGreaterThan(80);

@@ -267,7 +267,8 @@ class ListeningSocketsTest {
     void smallWritesAreNotHeldBack(SocketApi api) throws Exception {
         EventLoops loops = loops(api, 1);
         ListeningSockets sockets = bind(loops, ANY);
-        Channel client = loops.dialer().sockets(loops.loops().get(0), SOON)
+        Channel client = loops.dialer()
+                .sockets(loops.loops().get(0), SOON)
                 .handler(new ChannelInboundHandlerAdapter())
                 .connect(sockets.address())
                 .syncUninterruptibly()

@@ -62,7 +62,8 @@ class PatchedEpollTest {
         Channel[] pair = new Channel[2];
         for (int i = 0; i < 2; i++) {
             int other = 1 - i;
-            pair[i] = loops.dialer().sockets(loop, CONNECT)
+            pair[i] = loops.dialer()
+                    .sockets(loop, CONNECT)
                     .handler(new ChannelInboundHandlerAdapter() {
                         @Override
                         public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -112,7 +113,8 @@ class PatchedEpollTest {
     private ChannelFuture replace(EventLoops loops, Loop loop, InetSocketAddress address, Channel old) {
         int descriptor = ((EpollSocketChannel) old).fd().intValue();
         old.close();
-        ChannelFuture made = loops.dialer().sockets(loop, CONNECT)
+        ChannelFuture made = loops.dialer()
+                .sockets(loop, CONNECT)
                 .handler(new ChannelInboundHandlerAdapter() {
                     @Override
                     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {

@@ -68,7 +68,8 @@ final class RelayRig implements AutoCloseable, ByteRelay.Events {
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             Channel client = ctx.channel();
-            ChannelFuture connecting = loops.dialer().sockets(loop, Duration.ofSeconds(5))
+            ChannelFuture connecting = loops.dialer()
+                    .sockets(loop, Duration.ofSeconds(5))
                     .option(ChannelOption.AUTO_READ, false)
                     .handler(new ChannelInboundHandlerAdapter())
                     .connect(endpoint);

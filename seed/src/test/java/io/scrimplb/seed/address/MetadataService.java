@@ -2,7 +2,7 @@ package io.scrimplb.seed.address;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.seed.Environment;
-import io.scrimplb.seed.LocalHttp;
+import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

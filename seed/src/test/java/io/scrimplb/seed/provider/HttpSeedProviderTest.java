@@ -5,12 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.seed.ConcurrentWriters;
-import io.scrimplb.seed.LocalHttp;
 import io.scrimplb.seed.SeedConflictException;
 import io.scrimplb.seed.SeedCorruptException;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedSet;
 import io.scrimplb.seed.SeedVersion;
+import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.URI;
 import java.util.Optional;

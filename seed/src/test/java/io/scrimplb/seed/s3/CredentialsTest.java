@@ -3,9 +3,9 @@ package io.scrimplb.seed.s3;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.seed.LocalHttp;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.address.MetadataService;
+import io.scrimplb.testing.LocalHttp;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;

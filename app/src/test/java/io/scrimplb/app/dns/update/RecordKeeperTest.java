@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.config.DnsConfig;
 import io.scrimplb.seed.IpLiteral;
-import io.scrimplb.seed.LocalHttp;
+import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;

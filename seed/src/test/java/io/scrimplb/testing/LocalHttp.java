@@ -1,7 +1,8 @@
-package io.scrimplb.seed;
+package io.scrimplb.testing;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.seed.SeedHttp;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
