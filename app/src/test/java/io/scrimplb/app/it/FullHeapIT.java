@@ -135,6 +135,7 @@ class FullHeapIT {
                 .jvm(options(Role.BACKEND, OptionalLong.empty()))
                 .start();
         Waiting.routed(port, "blog.test", "blog");
+        serveSteadily(port, backend);
         byte[] request = "GET / HTTP/1.1\r\nHost: web.test\r\n\r\n".getBytes();
         for (int i = 0; i < MANY && !said(FULL); i++) {
             Socket idle = connect(web);
@@ -169,6 +170,24 @@ class FullHeapIT {
         assertThat(said("OutOfMemoryError")).isFalse();
         assertThat(backend.stderr()).noneMatch(line -> line.contains("OutOfMemoryError"));
         Figures.tell("idle connections in 24 MB of heap", flood.size() + "");
+    }
+
+    /** 2,000 requests a second. For a whole minute: {@code -Dscrimp.test.steady-seconds=60}. */
+    private void serveSteadily(int port, Scrimp backend) throws Exception {
+        long seconds = Long.getLong("scrimp.test.steady-seconds", 2);
+        Load load = rig.closing(new Load(port, "blog.test", 2_000));
+        Waiting.until(
+                "all requests are answered",
+                Scrimp.PATIENCE.plusSeconds(seconds),
+                () -> load.answered() >= 2_000 * seconds);
+        long rate = load.rate();
+        load.close();
+
+        long megabytes = (residentKilobytes(balancer.process()) + residentKilobytes(backend)) / 1024;
+        Figures.tell("a load balancer and a backend after " + seconds + " s", rate + " requests/s, " + megabytes + " MB");
+        assertThat(load.failures()).isEmpty();
+        assertThat(megabytes).isLessThan(192);
+        assertThat(said(FULL)).isFalse();
     }
 
     /** What {@code jvm-options} prints, and the archive of classes. */
