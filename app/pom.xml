@@ -187,6 +187,13 @@
                   </excludes>
                 </filter>
                 <filter>
+                  <!-- Our messages are English, so the driver's part of them is, too. -->
+                  <artifact>org.postgresql:postgresql</artifact>
+                  <excludes>
+                    <exclude>org/postgresql/translation/**</exclude>
+                  </excludes>
+                </filter>
+                <filter>
                   <!-- The console needs one script and its style. -->
                   <artifact>org.webjars.npm:uplot</artifact>
                   <includes>

@@ -76,3 +76,12 @@ groups:
         annotations:
           summary: "The shared configuration was changed on both sides of a partition"
           description: "Only the later change counts. Decide at /api/v1/config of a load balancer."
+
+      - alert: ScrimpDatabaseNotPushing
+        expr: scrimp_config_way{way="push"} == 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The database does not push its changes to {{ $labels.instance }}"
+          description: "It goes on serving. 'scrimp status' there says why."

@@ -261,3 +261,20 @@ tests:
               summary: The shared configuration was changed on both sides of a partition
               description: Only the later change counts. Decide at /api/v1/config of a load balancer.
       - {eval_time: 45m, alertname: ScrimpConfigurationConflict}
+  - name: the database is gone for twenty minutes
+    interval: 1m
+    input_series:
+      - series: 'scrimp_config_way{instance="a", way="push"}'
+        values: '1x20 0x20 1x20'
+      - series: 'scrimp_config_way{instance="a", way="copy"}'
+        values: '0x20 1x20 0x20'
+    alert_rule_test:
+      - {eval_time: 23m, alertname: ScrimpDatabaseNotPushing}
+      - eval_time: 30m
+        alertname: ScrimpDatabaseNotPushing
+        exp_alerts:
+          - exp_labels: {instance: a, severity: warning, way: push}
+            exp_annotations:
+              summary: The database does not push its changes to a
+              description: It goes on serving. 'scrimp status' there says why.
+      - {eval_time: 45m, alertname: ScrimpDatabaseNotPushing}

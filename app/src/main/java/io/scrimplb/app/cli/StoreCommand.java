@@ -8,6 +8,7 @@ import io.scrimplb.app.runtime.Stores;
 import io.scrimplb.app.state.StateDirectory;
 import io.scrimplb.app.store.EmbeddedFiles;
 import io.scrimplb.app.store.StoreException;
+import io.scrimplb.app.store.postgresql.Pruning;
 import io.scrimplb.app.store.postgresql.StoreMove;
 import io.scrimplb.seed.IoErrorText;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** {@code scrimp store migrate} and {@code scrimp store move}. */
+/** {@code scrimp store migrate}, {@code move} and {@code prune}. */
 final class StoreCommand implements Callable<Integer> {
     /** A migration may take longer than anything that a load balancer asks. */
     private static final Duration TIMEOUT = Duration.ofMinutes(1);
@@ -35,8 +36,10 @@ final class StoreCommand implements Callable<Integer> {
             .description("Role that owns the tables. Its password comes from PGPASSWORD or ~/.pgpass. Default: the"
                     + " user of the store")
             .build();
-    /** Null for the command that only migrates. */
+    /** Only for {@code move}. */
     private @Nullable OptionSpec target;
+    /** Only for {@code prune}. */
+    private @Nullable OptionSpec keepDays;
 
     private StoreCommand(CommandContext context, String name, String description, String example) {
         this.context = context;
@@ -65,14 +68,35 @@ final class StoreCommand implements Callable<Integer> {
                 .description("postgresql or embedded")
                 .build();
         move.spec.addOption(move.target);
+        StoreCommand prune = new StoreCommand(
+                context,
+                "prune",
+                "Deletes old revisions from the change log in PostgreSQL. What is in force stays.",
+                "scrimp store prune --keep-days 90 --owner scrimp_owner");
+        prune.keepDays = OptionSpec.builder("--keep-days")
+                .paramLabel("N")
+                .required(true)
+                .type(Integer.class)
+                .converters(CommandSpecs.checked(StoreCommand::days))
+                .description("Keeps the revisions that were current within the last N days")
+                .build();
+        prune.spec.addOption(prune.keepDays);
         return new CommandGroup(
                         "store",
                         "Moves the shared configuration to PostgreSQL or back.",
-                        "a command is missing; use 'scrimp store migrate' or 'scrimp store move'",
+                        "a command is missing; use 'scrimp store migrate', 'move' or 'prune'",
                         "",
                         "Example:  scrimp store move --to postgresql --owner scrimp_owner")
                 .with("migrate", migrate.spec)
-                .addSubcommand("move", move.spec);
+                .addSubcommand("move", move.spec)
+                .addSubcommand("prune", prune.spec);
+    }
+
+    private static Integer days(String text) {
+        if (!text.matches("[0-9]{1,5}")) {
+            throw new IllegalArgumentException("use a number of days from 0 to 99999");
+        }
+        return Integer.valueOf(text);
     }
 
     private static StoreConfig.Type type(String text) {
@@ -94,7 +118,10 @@ final class StoreCommand implements Callable<Integer> {
         StoreConfig.Type to = target == null ? null : target.getValue();
         StateDirectory state = Stores.state(config);
         try (Connection connection = new Database(asOwner(login)).open("command")) {
-            if (to == null) {
+            if (keepDays != null) {
+                long deleted = Pruning.prune(connection, Stores.rules(), keepDays.<Integer>getValue());
+                context.out().println("deleted " + deleted + " old revisions");
+            } else if (to == null) {
                 migrate(connection, login);
             } else if (to == StoreConfig.Type.POSTGRESQL) {
                 toDatabase(connection, login, state);
@@ -103,13 +130,27 @@ final class StoreCommand implements Callable<Integer> {
             }
             return ExitCode.OK;
         } catch (SQLException e) {
-            String advice = "42501".equals(e.getSQLState()) ? "; name the owner of the database with --owner" : "";
-            throw new CommandFailure(ExitCode.FAILURE, login.url() + ": " + Database.reason(e) + advice);
+            throw new CommandFailure(ExitCode.FAILURE, login.url() + ": " + Database.reason(e) + advice(e));
         } catch (IOException e) {
             throw new CommandFailure(ExitCode.FAILURE, state.path() + ": " + IoErrorText.text(e));
         } catch (StoreException e) {
             throw new CommandFailure(ExitCode.FAILURE, "nothing was moved: " + e.getMessage());
         }
+    }
+
+    private String advice(SQLException failure) {
+        return switch (String.valueOf(failure.getSQLState())) {
+            case "42501" -> "; name the owner of the database with --owner";
+            // The driver has no password, or the server does not take it.
+            case "08004", "28P01" -> String.valueOf(failure.getMessage()).contains("password") ? passwordAdvice() : "";
+            default -> "";
+        };
+    }
+
+    private String passwordAdvice() {
+        return owner.getValue() == null
+                ? "; check load-balancer-config.store.password"
+                : "; the password of --owner comes from PGPASSWORD or ~/.pgpass";
     }
 
     private StoreConfig.Login asOwner(StoreConfig.Login login) {
@@ -136,7 +177,7 @@ final class StoreCommand implements Callable<Integer> {
                                 + " state-dir, or start without documents by 'scrimp store migrate'");
             }
             migrate(connection, login);
-            report(StoreMove.toDatabase(files, connection), "the database", "postgresql");
+            report(StoreMove.toDatabase(files, connection, Stores.rules()), "the database", "postgresql");
         }
     }
 

@@ -45,8 +45,13 @@ public final class SharedConfigReader {
      * The content of all documents.
      *
      * @param problems what is wrong, and is left out of the configuration
+     * @param texts what was read, by kind and name
      */
-    public record Result(SharedConfig config, List<ConfigProblem> problems) {
+    public record Result(
+            SharedConfig config, List<ConfigProblem> problems, Map<String, ? extends Map<String, String>> texts) {
+        /** Of no documents. */
+        public static final Result EMPTY = new Result(SharedConfig.EMPTY, List.of(), Map.of());
+
         public Result {
             problems = List.copyOf(problems);
         }
@@ -56,11 +61,38 @@ public final class SharedConfigReader {
 
     /** @param documents JSON objects by kind and name */
     public static Result read(Map<String, ? extends Map<String, String>> documents) {
+        return read(documents, Result.EMPTY);
+    }
+
+    /**
+     * Gives the same result, but does not parse again what an earlier one has. With thousands of documents, that is most of the work.
+     *
+     * @param documents JSON objects by kind and name; must not change afterwards
+     */
+    public static Result read(Map<String, ? extends Map<String, String>> documents, Result earlier) {
+        // What is left out of a configuration cannot be taken from it.
+        Result known = earlier.problems().isEmpty() ? earlier : Result.EMPTY;
+        Map<String, StaticBackendConfig> knownBackends = new HashMap<>();
+        known.config().staticBackends().forEach(backend -> knownBackends.put(backend.name(), backend));
         SharedConfigReader reader = new SharedConfigReader();
-        documents.forEach((kind, byName) -> byName.forEach((name, text) -> reader.document(kind, name, text)));
+        documents.forEach((kind, byName) -> {
+            Map<String, String> texts = known.texts().get(kind);
+            byName.forEach((name, text) -> {
+                boolean same = texts != null && text.equals(texts.get(name));
+                StaticBackendConfig backend = knownBackends.get(name);
+                if (same && kind.equals(DocumentSchema.APPLICATIONS)) {
+                    reader.applications.put(name, known.config().application(name));
+                } else if (same && kind.equals(DocumentSchema.STATIC_BACKENDS) && backend != null) {
+                    reader.staticBackends.add(backend);
+                } else {
+                    reader.document(kind, name, text);
+                }
+            });
+        });
         return new Result(
                 new SharedConfig(reader.defaults, reader.applications, reader.members, reader.staticBackends),
-                reader.problems);
+                reader.problems,
+                documents);
     }
 
     private void document(String kind, String name, String text) {

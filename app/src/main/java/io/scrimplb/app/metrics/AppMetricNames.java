@@ -29,6 +29,12 @@ public final class AppMetricNames {
     /** Gauge: documents of the shared configuration that an operator has to decide about after a partition. */
     public static final String CONFIG_CONFLICTS = "scrimp_config_conflicts";
 
+    /** Gauge: 1 for the way by which changes of the database arrive now, 0 for the others; label {@code way}. */
+    public static final String CONFIG_WAY = "scrimp_config_way";
+
+    /** Gauge: serial of the latest change of the database that is in force. */
+    public static final String CONFIG_SERIAL = "scrimp_config_serial";
+
     /** Gauge: 1 for an application that is closed for maintenance; label {@code app}. */
     public static final String MAINTENANCE = "scrimp_maintenance";
 

@@ -20,6 +20,7 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
@@ -152,6 +153,26 @@ public final class Metrics implements AutoCloseable {
                 .register(registry));
         add(registry -> Gauge.builder(AppMetricNames.CONFIG_CONFLICTS, conflicts)
                 .description("Documents of the shared configuration that were changed on both sides of a partition.")
+                .strongReference(true)
+                .register(registry));
+    }
+
+    /**
+     * Adds how a load balancer follows its database. Both are asked at each scrape, on any thread.
+     *
+     * @param way the one of {@code ways} that is in use
+     * @param serial of the latest change that is in force
+     */
+    public <W extends Enum<W>> void database(Class<W> ways, Supplier<W> way, Supplier<Number> serial) {
+        for (W one : ways.getEnumConstants()) {
+            add(registry -> Gauge.builder(AppMetricNames.CONFIG_WAY, () -> one.equals(way.get()) ? 1 : 0)
+                    .description("1 for the way by which changes of the database arrive now. Only with PostgreSQL.")
+                    .tag("way", one.name().toLowerCase(Locale.ROOT))
+                    .strongReference(true)
+                    .register(registry));
+        }
+        add(registry -> Gauge.builder(AppMetricNames.CONFIG_SERIAL, serial)
+                .description("Serial of the latest change of the database that is in force. Only with PostgreSQL.")
                 .strongReference(true)
                 .register(registry));
     }

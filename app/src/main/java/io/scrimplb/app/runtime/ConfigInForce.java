@@ -49,10 +49,14 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
     private final Object policyLock = new Object();
 
     private volatile LoadedConfig loaded;
-    private volatile Documents documents = new Documents(SharedConfig.EMPTY, List.of());
+    private volatile Documents documents = new Documents(SharedConfigReader.Result.EMPTY, List.of());
 
-    /** @param problems what {@code config} leaves out */
-    private record Documents(SharedConfig config, List<Problem> problems) {}
+    /** @param problems what {@code read} leaves out */
+    private record Documents(SharedConfigReader.Result read, List<Problem> problems) {
+        SharedConfig config() {
+            return read.config();
+        }
+    }
 
     /** @param ownAddresses addresses of this load balancer that members must not announce */
     ConfigInForce(
@@ -112,13 +116,13 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
 
     /** Uses other documents. Never blocks. One call at a time. */
     void use(Configuration next) {
-        SharedConfigReader.Result read = SharedConfigReader.read(contents(next, (key, document) -> true));
+        SharedConfigReader.Result read = read(next);
         List<Problem> problems = new ArrayList<>();
         for (ConfigProblem problem : read.problems()) {
             problems.add(new Problem("shared configuration", problem + "; that part has no effect", Instant.now()));
         }
         SharedConfig before = documents.config();
-        documents = new Documents(read.config(), problems);
+        documents = new Documents(read, problems);
         updatePolicy();
         if (!before.staticBackends().equals(read.config().staticBackends())) {
             staticBackends.useSoon(this::staticBackendConfigs);
@@ -168,11 +172,11 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
         return new ChangeEffects(
                         loaded.config().loadBalancer().defaults(),
                         control.status().registry())
-                .of(read(current), read(candidate));
+                .of(read(current).config(), read(candidate).config());
     }
 
-    private static SharedConfig read(Configuration all) {
-        return SharedConfigReader.read(contents(all, (key, document) -> true)).config();
+    private SharedConfigReader.Result read(Configuration all) {
+        return SharedConfigReader.read(contents(all, (key, document) -> true), documents.read());
     }
 
     /**

@@ -135,7 +135,7 @@ public final class LoadBalancer implements RunningRole {
                 () -> delivery.notReady(acme),
                 this::cannotServe,
                 System::nanoTime);
-        this.store = Stores.start(loaded.config().loadBalancer(), config);
+        this.store = Stores.start(loaded.config().loadBalancer(), config, metrics);
         this.storeProblems = new StoreProblems(store, Clock.systemUTC());
         store.listen(config::use);
         this.fleet = new FleetMonitor(

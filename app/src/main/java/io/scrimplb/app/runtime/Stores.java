@@ -2,22 +2,28 @@ package io.scrimplb.app.runtime;
 
 import io.scrimplb.app.config.LoadBalancerConfig;
 import io.scrimplb.app.config.StoreConfig;
+import io.scrimplb.app.metrics.Metrics;
 import io.scrimplb.app.state.StateDirectory;
 import io.scrimplb.app.store.ClusterStore;
 import io.scrimplb.app.store.Configuration;
 import io.scrimplb.app.store.ConfigurationRules;
 import io.scrimplb.app.store.EmbeddedStore;
+import io.scrimplb.app.store.StoreStatus;
 import io.scrimplb.app.store.postgresql.PostgresStore;
 import java.time.Clock;
+import java.util.function.Supplier;
 
 /** Chooses the store of the shared configuration. The classes of the other one are never loaded. */
 public final class Stores {
     private Stores() {}
 
     /** Starts the configured store. May wait some seconds for a database. */
-    static ClusterStore start(LoadBalancerConfig config, ConfigurationRules rules) {
+    static ClusterStore start(LoadBalancerConfig config, ConfigurationRules rules, Metrics metrics) {
         if (config.store().type() == StoreConfig.Type.POSTGRESQL) {
-            return PostgresStore.start(config.store(), state(config), rules);
+            ClusterStore store = PostgresStore.start(config.store(), state(config), rules);
+            Supplier<StoreStatus.Following> now = () -> store.status().following().orElseThrow();
+            metrics.database(StoreStatus.Way.class, () -> now.get().way(), () -> now.get().serial());
+            return store;
         }
         return EmbeddedStore.start(state(config), rules, Clock.systemUTC());
     }

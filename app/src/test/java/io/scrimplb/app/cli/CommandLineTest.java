@@ -172,6 +172,7 @@ class CommandLineTest {
                 "store --help",
                 "store migrate --help",
                 "store move --help",
+                "store prune --help",
                 "jvm-options --help"
             })
     void helpIsOneScreenWithAnExample(String line) {

@@ -46,6 +46,30 @@ final class SharedConfigReaderTest {
     }
 
     @Test
+    void onlyChangedDocumentsAreParsedAgain() {
+        String backend = "{'addresses': ['10.0.0.1:80']}";
+        SharedConfigReader.Result first = read(
+                "static-backends/a", backend,
+                "static-backends/b", backend,
+                "static-backends/gone", backend,
+                "applications/a", "{'max-in-flight': 1}",
+                "applications/b", "{'max-in-flight': 1}");
+        SharedConfigReader.Result fresh = read(
+                "static-backends/a", backend,
+                "static-backends/b", "{'addresses': ['10.0.0.2:80']}",
+                "applications/a", "{'max-in-flight': 1}",
+                "applications/b", "{'maintenance': {}}");
+        SharedConfig next = SharedConfigReader.read(fresh.texts(), first).config();
+        assertThat(next.staticBackends()).isEqualTo(fresh.config().staticBackends());
+        assertThat(next.staticBackends().get(0)).isSameAs(first.config().staticBackends().get(0));
+        assertThat(next.application("a")).isSameAs(first.config().application("a"));
+        assertThat(next.application("b").maintenance()).isPresent();
+
+        SharedConfigReader.Result faulty = read("applications/a", "{'max-in-flight': -1}");
+        assertThat(SharedConfigReader.read(faulty.texts(), faulty).problems()).hasSize(1);
+    }
+
+    @Test
     void anApplicationHasSettingsMaintenanceAndEndpoints() {
         ApplicationDecision blog = valid(
                         "applications/blog",

@@ -127,6 +127,10 @@ final class DatabaseBalancer {
         return summary().path("store").path("way").asText();
     }
 
+    String metrics() throws IOException {
+        return new Admin(admin).get("/metrics").body();
+    }
+
     String problems() throws IOException {
         return get("status").path("problems").toString();
     }

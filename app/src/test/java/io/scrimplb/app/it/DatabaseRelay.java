@@ -71,11 +71,11 @@ final class DatabaseRelay implements AutoCloseable {
                 if (loses == Loses.EVERYTHING || (loses == Loses.NOTIFICATIONS && listens.get())) {
                     dead.set(true);
                 }
-                if (!dead.get()) {
-                    to.getOutputStream().write(buffer, 0, count);
-                }
                 if (new String(buffer, 0, count, StandardCharsets.ISO_8859_1).contains("LISTEN scrimp_changes")) {
                     listens.set(true);
+                }
+                if (!dead.get()) {
+                    to.getOutputStream().write(buffer, 0, count);
                 }
             }
         } catch (IOException e) {

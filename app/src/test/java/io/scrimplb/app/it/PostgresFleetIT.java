@@ -24,13 +24,13 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three load balancers move to PostgreSQL, live through its failures, and move back. With {@code -Dscrimp.test.real-times=true} they
- * have the default time limits, which takes some minutes.
+ * have the default time limits and get 1,000 changes at once, which takes some minutes.
  */
 @Timeout(600)
 class PostgresFleetIT {
     private static final boolean REAL_TIMES = Boolean.getBoolean("scrimp.test.real-times");
     private static final Duration PATIENCE = Duration.ofSeconds(REAL_TIMES ? 120 : 60);
-    private static final int CHANGES = 1_000;
+    private static final int CHANGES = REAL_TIMES ? 1_000 : 150;
     private static final String BLOG = "applications/blog";
 
     @RegisterExtension
@@ -44,6 +44,9 @@ class PostgresFleetIT {
     private final int listen = Ports.listen();
     private PostgresServer database;
     private PostgresServer standby;
+    /** The way of the third load balancer to the standby. */
+    private DatabaseRelay toStandby;
+
     private int value = 1;
 
     @Test
@@ -51,10 +54,12 @@ class PostgresFleetIT {
         database = PostgresServer.create(rig);
         standby = database.standby(rig);
         List<Integer> ports = List.of(Ports.any(), Ports.any(), Ports.any());
+        toStandby = rig.closing(new DatabaseRelay(standby.port()));
         for (int port : ports) {
             DatabaseRelay relay = rig.closing(new DatabaseRelay(database.port()));
             relays.add(relay);
-            String hosts = "127.0.0.1:" + relay.port() + ",127.0.0.1:" + standby.port();
+            int second = port == ports.get(2) ? toStandby.port() : standby.port();
+            String hosts = "127.0.0.1:" + relay.port() + ",127.0.0.1:" + second;
             DatabaseBalancer balancer = new DatabaseBalancer(rig, directory.resolve("lb" + port), port, ports, hosts);
             if (!REAL_TIMES) {
                 balancer.store()
@@ -134,6 +139,14 @@ class PostgresFleetIT {
         Waiting.until(
                 "the status says so",
                 () -> all.get(0).problems().contains("notifications of the database do not arrive"));
+        Waiting.until(
+                "the metrics say so",
+                () -> all.get(0)
+                        .metrics()
+                        .lines()
+                        .filter(line -> line.startsWith("scrimp_config_way") && line.endsWith(" 1.0"))
+                        .toList()
+                        .equals(List.of("scrimp_config_way{way=\"pull\"} 1.0")));
         psql("by psql without notifications");
         long start = System.nanoTime();
         console(all.get(0));
@@ -244,7 +257,7 @@ class PostgresFleetIT {
         ways("push", "push", "push");
     }
 
-    /** The standby lacks the last change, so its next change gets the same serial. */
+    /** The standby lacks the last change, so its next change gets the same serial. At first, the third does not reach it. */
     private void theStandbyTakesOver() throws Exception {
         standby.start();
         String last = "SELECT max(serial) FROM scrimp.changes";
@@ -254,17 +267,20 @@ class PostgresFleetIT {
         put(all.get(0), "applications/lost", 1);
         Waiting.until(
                 "another has it", () -> all.get(2).get("config").toString().contains("applications/lost"));
+        toStandby.lose(Loses.EVERYTHING);
         database.stop();
         standby.start();
         standby.promote();
         database = standby;
         psql("by psql right after a failover");
-        ways("push", "push", "push");
+        ways("push", "push", "cluster");
         for (DatabaseBalancer balancer : all) {
             Waiting.until(
                     "the database counts",
                     () -> !balancer.get("config").toString().contains("applications/lost"));
         }
+        toStandby.lose(Loses.NOTHING);
+        ways("push", "push", "push");
         long start = System.nanoTime();
         console(all.get(2));
         arrives("by the console after a failover", start);

@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -11,10 +12,13 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What many applications in the database cost. {@code -Dscrimp.test.applications=N} sets their number. */
+/**
+ * More applications than the embedded store takes, read with TLS, and what they cost. The figures of the page about PostgreSQL are
+ * from {@code -Dscrimp.test.applications=10000}.
+ */
 @Timeout(300)
 class PostgresScaleIT {
-    private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 10_000);
+    private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 1_100);
     private static final String HEAP = "-Xmx" + System.getProperty("scrimp.test.heap", "192m");
 
     @RegisterExtension
@@ -31,6 +35,8 @@ class PostgresScaleIT {
         DatabaseBalancer balancer =
                 new DatabaseBalancer(rig, directory, port, List.of(port), "127.0.0.1:" + database.port());
         balancer.store().put("type", "postgresql").put("timeout", "30s");
+        String url = "jdbc:postgresql://127.0.0.1:" + database.port() + "/scrimp?sslmode=verify-full&sslrootcert=";
+        balancer.store().put("url", url + database.certificate());
         assertThat(balancer.storeCommand("migrate --owner scrimp_owner").stdout())
                 .containsExactly("the tables are now at version 1, and scrimp may use them");
         List<Integer> endpoints = List.of(
@@ -67,7 +73,11 @@ class PostgresScaleIT {
             Figures.tell("resident memory with " + HEAP, memory.nowKiB() / 1024 + " MiB");
         }
 
-        process.term();
+        assertThat(balancer.storeCommand("prune --keep-days 0 --owner scrimp_owner").stdout())
+                .containsExactly("deleted 3 old revisions");
+
+        Waiting.until("the copy is written", () -> Files.exists(balancer.copy()));
+        process.kill();
         process.awaitExit();
         database.stop();
         balancer.start(HEAP);

@@ -51,8 +51,11 @@ final class PostgresServer implements AutoCloseable {
         Files.writeString(
                 made.directory.resolve("data/postgresql.conf"),
                 "fsync = off\nshared_buffers = 16MB\nunix_socket_directories = ''\nlisten_addresses = '127.0.0.1'\n"
-                        + "wal_retrieve_retry_interval = 200ms\nwal_keep_size = 256MB\n",
+                        + "wal_retrieve_retry_interval = 200ms\nwal_keep_size = 256MB\nssl = on\n",
                 StandardOpenOption.APPEND);
+        made.run(("/usr/bin/openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=database"
+                        + " -addext subjectAltName=IP:127.0.0.1 -keyout data/server.key -out data/server.crt")
+                .split(" ", -1));
         made.start();
         List<String> command = made.psqlCommand("postgres", "postgres");
         for (String role : List.of("scrimp_owner", "scrimp", "alice")) {
@@ -98,6 +101,11 @@ final class PostgresServer implements AutoCloseable {
 
     int port() {
         return port;
+    }
+
+    /** The certificate of its TLS, for {@code sslrootcert}. */
+    Path certificate() {
+        return directory.resolve("data/server.crt");
     }
 
     void start() throws IOException {
@@ -203,6 +211,7 @@ final class PostgresServer implements AutoCloseable {
         builder.environment().keySet().removeIf(name -> name.startsWith("PG") || name.startsWith("LC_"));
         builder.environment().put("LANG", "C.UTF-8");
         builder.environment().put("PGPASSWORD", PASSWORD);
+        builder.environment().put("PGSSLMODE", "disable");
         builder.environment().put("HOME", directory.toString());
         return builder;
     }

@@ -16,6 +16,7 @@ import io.scrimplb.app.store.EmbeddedFiles;
 import io.scrimplb.app.store.Revision;
 import io.scrimplb.app.store.StoreException;
 import io.scrimplb.app.store.postgresql.PostgresStore;
+import io.scrimplb.app.store.postgresql.Pruning;
 import io.scrimplb.app.store.postgresql.StoreMove;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,6 +64,7 @@ class PostgresStoreIT {
         theDatabaseKeepsTheLimits();
         anOpenTransactionIsNotSeenAndRefusesOtherChanges();
         historyMovesBackAndForth();
+        pruningKeepsWhatIsInForce();
         renamingAndTruncatingAreCaptured();
         aDamagedCopyOrAnEmptyDatabaseIsNotBelieved();
     }
@@ -71,7 +73,7 @@ class PostgresStoreIT {
         Revision first = store.save(Edit.put(OLD, VALID, "bob", "größer").ifCurrent(Edit.NO_DOCUMENT))
                 .revision();
         assertThat(first).isEqualTo(first.withId());
-        assertThat(store.current().content(OLD)).contains(VALID);
+        Waiting.until("it is in force", () -> store.current().content(OLD).equals(Optional.of(VALID)));
         assertThat(store.save(Edit.put(OLD, VALID, "carol", "")).revision()).isEqualTo(first);
         assertThat(refusal(Edit.put(OLD, VALID, "", "").ifCurrent(Edit.NO_DOCUMENT)))
                 .isEqualTo(StoreException.Kind.CHANGED);
@@ -177,17 +179,54 @@ class PostgresStoreIT {
                 assertThat(files.revisions(BLOG)).containsExactlyInAnyOrderElementsOf(store.history(BLOG));
                 assertThat(files.current().content(OLD)).contains(VALID);
                 assertThat(files.current().documents().get(OLD).conflicts()).isEmpty();
-                assertThat(StoreMove.toDatabase(files, owner).revisions()).isZero();
+                assertThat(StoreMove.toDatabase(files, owner, Stores.rules()).revisions()).isZero();
 
                 Revision later = change(files, "{\"max-in-flight\":6}");
-                assertThat(StoreMove.toDatabase(files, owner).revisions()).isOne();
+                assertThat(StoreMove.toDatabase(files, owner, Stores.rules()).revisions()).isOne();
                 Waiting.until("it arrives", () -> store.history(BLOG).get(0).equals(later));
 
                 change(files, "{\"max-in-flight\":7}");
                 store.save(Edit.put(BLOG, "{\"max-in-flight\":8}", "bob", ""));
-                assertThatThrownBy(() -> StoreMove.toDatabase(files, owner))
+                assertThatThrownBy(() -> StoreMove.toDatabase(files, owner, Stores.rules()))
                         .hasMessageContaining("changed both here and in the database");
+
+                change(files, "{\"max-in-flight\":-1}");
+                assertThatThrownBy(() -> StoreMove.toDatabase(files, owner, Stores.rules()))
+                        .hasMessageContaining("max-in-flight");
             }
+        }
+    }
+
+    private void pruningKeepsWhatIsInForce() throws Exception {
+        try (Connection owner = open("scrimp_owner");
+                EmbeddedFiles files = files("before pruning")) {
+            StoreMove.toEmbedded(owner, files, Stores.rules());
+            for (int value = 10; value < 13; value++) {
+                store.save(Edit.put(BLOG, "{\"max-in-flight\":" + value + "}", "bob", ""));
+            }
+            database.psql("alice", "UPDATE scrimp.documents SET content = '{\"addresses\": 7}' WHERE name = 'old'");
+            assertThat(Pruning.prune(owner, Stores.rules(), 1)).isZero();
+
+            database.psql(
+                    "scrimp_owner",
+                    "UPDATE scrimp.changes SET changed_at = changed_at - interval '2 days'"
+                            + " WHERE name = 'old' OR content = '{\"max-in-flight\":11}'");
+            assertThat(Pruning.prune(owner, Stores.rules(), 1)).isPositive();
+            assertThat(store.history(BLOG))
+                    .as("what was current a day ago, and all after it")
+                    .map(revision -> revision.content().orElseThrow())
+                    .containsExactly("{\"max-in-flight\":12}", "{\"max-in-flight\":11}");
+            Pruning.prune(owner, Stores.rules(), 0);
+            assertThat(store.history(BLOG)).hasSize(1);
+            try (ConfigStore fresh = start("after pruning")) {
+                Waiting.until("it has read", () -> fresh.current().content(BLOG).isPresent());
+                assertThat(fresh.current().content(OLD)).contains(VALID);
+            }
+
+            store.save(Edit.put(OLD, VALID, "bob", ""));
+            StoreMove.toEmbedded(owner, files, Stores.rules());
+            assertThat(files.current().content(BLOG)).contains("{\"max-in-flight\":12}");
+            assertThat(files.current().documents().get(BLOG).conflicts()).isEmpty();
         }
     }
 
@@ -212,10 +251,13 @@ class PostgresStoreIT {
     private void aDamagedCopyOrAnEmptyDatabaseIsNotBelieved() throws Exception {
         store.save(Edit.put(OLD, VALID, "bob", ""));
         store.save(Edit.put(BLOG, "{}", "bob", ""));
+        Waiting.until("it is in force", () -> store.current().content(BLOG).isPresent());
         database.psql("scrimp_owner", "TRUNCATE scrimp.changes; NOTIFY scrimp_changes");
-        awaitProblem(store, "it is empty, but this load balancer knows documents");
-        assertThat(store.current().content(OLD)).contains(VALID);
+        awaitProblem(store, "it has none of the documents that this load balancer knows");
+        // One row does not make it the right database.
+        database.psql("alice", "INSERT INTO scrimp.documents VALUES ('applications', 'other', '{}')");
         assertThat(refusal(Edit.put(BLOG, "{}", "", ""))).isEqualTo(StoreException.Kind.UNAVAILABLE);
+        assertThat(store.current().content(OLD)).contains(VALID);
 
         Path copy = directory.resolve("first/database-copy/documents.jsonl");
         Waiting.until("the copy is written", () -> Files.readString(copy).contains("\"content\":\"{}\""));

@@ -91,11 +91,11 @@ class MonitoringFilesTest {
     }
 
     @Test
-    void theSixAlertRulesUseMetricsThatExist() throws IOException {
+    void theSevenAlertRulesUseMetricsThatExist() throws IOException {
         JsonNode rules = new YAMLMapper()
                 .readTree(DIRECTORY.resolve("prometheus-rules.yml").toFile())
                 .at("/groups/0/rules");
-        assertThat(rules).hasSize(6);
+        assertThat(rules).hasSize(7);
         check(rules.findValuesAsText("expr"));
     }
 

@@ -324,6 +324,9 @@ class RegistryRoutingTest {
         assertThat(cluster.registry.status().applications()).hasSize(ApplicationTable.MAX_APPLICATIONS);
         assertThat(cluster.problems()).anyMatch(p -> p.contains("applications are known already"));
 
+        cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
+        assertThat(cluster.endpoints("legacy")).as("static backends do not count").containsExactly("static");
+
         cluster.announce("web0");
         cluster.announce("web5", http("app-5-0", "h0-5"));
         assertThat(cluster.endpoints("app-5-0")).containsExactly("web5");

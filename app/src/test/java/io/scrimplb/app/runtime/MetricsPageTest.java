@@ -16,6 +16,7 @@ import io.scrimplb.app.metrics.AppMetricNames;
 import io.scrimplb.app.metrics.FakeTraffic;
 import io.scrimplb.app.metrics.Metrics;
 import io.scrimplb.app.registry.MemberEvent;
+import io.scrimplb.app.store.StoreStatus;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
@@ -93,6 +94,7 @@ class MetricsPageTest {
         metrics.maintenance(() -> List.of("blog"));
         metrics.members(role -> 1);
         metrics.shared(() -> 1, () -> 1);
+        metrics.database(StoreStatus.Way.class, () -> StoreStatus.Way.PUSH, () -> 1);
         metrics.buffers(() -> 1, () -> 1, () -> 1);
         for (Role role : Role.values()) {
             for (MemberEvent event : MemberEvent.values()) {

@@ -56,6 +56,10 @@ final class ChangeLog {
      * @return the same mirror if nothing has changed
      */
     Mirror read(Connection connection, Mirror known) throws SQLException {
+        // Most reads find nothing new, and that needs no transaction.
+        if (position(connection, Long.MAX_VALUE).equals(known.position())) {
+            return known;
+        }
         connection.setAutoCommit(false);
         try (Statement statement = connection.createStatement()) {
             // All queries see the same moment, so a transaction of a writer arrives as a whole.
@@ -68,7 +72,8 @@ final class ChangeLog {
             read = readAfter(connection, continues ? known : Mirror.EMPTY, end);
             if (!continues && end.serial() > 0) {
                 LOG.warn(
-                        "the database no longer has change {}, perhaps after a failover or a restore; its own documents count now",
+                        "the database no longer has change {}, as after a failover, a restore or 'scrimp store prune';"
+                                + " all its documents were read again",
                         known.serial());
             }
         }

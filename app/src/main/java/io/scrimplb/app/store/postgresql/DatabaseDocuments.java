@@ -91,10 +91,14 @@ final class DatabaseDocuments {
         follower.readSoon();
     }
 
-    /** Uses what another load balancer has, if it is newer. The next read confirms or replaces it. */
-    void adopt(Mirror other) {
-        mirror.updateAndGet(own -> other.serial() > own.serial() ? other : own);
+    /** See {@link PeerExchange.Store#adopt}. The next read confirms or replaces it. */
+    boolean adopt(Mirror other, Mirror.Position lost) {
+        Mirror now = mirror.updateAndGet(
+                own -> (other.serial() > own.serial() || own.position().equals(lost)) && !own.isUnknownTo(other)
+                        ? other
+                        : own);
         follower.readSoon();
+        return other.equals(now);
     }
 
     private Mirror read() throws SQLException {
@@ -102,6 +106,11 @@ final class DatabaseDocuments {
             return connection.repeatable(this::read);
         } catch (SQLException e) {
             failure = Optional.of(Database.reason(e));
+            follower.readFailed();
+            throw e;
+        } catch (RuntimeException | Error e) {
+            // Or the status would go on saying "push".
+            failure = Optional.of("reading it failed with " + e.getClass().getSimpleName() + "; see the log");
             follower.readFailed();
             throw e;
         } finally {
@@ -117,17 +126,19 @@ final class DatabaseDocuments {
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
         Mirror read = failure.isPresent() ? log.readFirst(open, base) : log.read(open, base);
-        if (read.serial() == 0 && known.serial() > 0) {
+        if (known.isUnknownTo(read)) {
             // More likely a wrong URL or a lost database than the wish to serve nothing.
-            throw new SQLException("it is empty, but this load balancer knows documents; restore it, or stop all load"
-                    + " balancers and delete " + copy);
+            throw new SQLException("it has none of the documents that this load balancer knows; restore it, or stop all"
+                    + " load balancers and delete " + copy);
         }
         // If another load balancer was faster, the read that it causes goes on from there.
-        if (!read.equals(known) && mirror.compareAndSet(known, read)) {
+        if (mirror.compareAndSet(known, read)) {
+            lastRead = began;
+        }
+        failure = Optional.empty();
+        if (!read.equals(known)) {
             changed.run();
         }
-        lastRead = began;
-        failure = Optional.empty();
         return read;
     }
 

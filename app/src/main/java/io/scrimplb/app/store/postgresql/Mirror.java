@@ -96,6 +96,11 @@ final class Mirror {
         return Optional.ofNullable(entries.get(key));
     }
 
+    /** Whether this has documents, and the other one knows none of them, not even as deleted. */
+    boolean isUnknownTo(Mirror other) {
+        return !entries.isEmpty() && entries.keySet().stream().noneMatch(other.entries::containsKey);
+    }
+
     /** Why changes have no effect, one line for each document. */
     List<String> refusals() {
         return entries.values().stream()

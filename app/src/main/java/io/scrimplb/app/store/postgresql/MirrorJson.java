@@ -43,16 +43,20 @@ final class MirrorJson {
 
     /** The position and the digest. */
     static ObjectNode head(Mirror mirror) {
-        return object().put("serial", mirror.serial())
-                .put("revision", mirror.position().revision())
-                .put("digest", mirror.digest());
+        return write(mirror.position()).put("digest", mirror.digest());
+    }
+
+    static ObjectNode write(Mirror.Position position) {
+        return object().put("serial", position.serial()).put("revision", position.revision());
+    }
+
+    static Mirror.Position readPosition(JsonNode json) {
+        return new Mirror.Position(json.path("serial").asLong(), json.path("revision").asText());
     }
 
     /** Ends a mirror; empty if it does not have the documents that the head describes. */
     static Optional<Mirror> build(Mirror.Builder entries, JsonNode head) {
-        Mirror.Position position = new Mirror.Position(
-                head.path("serial").asLong(), head.path("revision").asText());
-        return Optional.of(entries.build(position))
+        return Optional.of(entries.build(readPosition(head)))
                 .filter(mirror -> mirror.digest() == head.path("digest").asLong());
     }
 

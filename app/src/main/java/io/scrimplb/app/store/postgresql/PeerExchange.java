@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The cluster as the second way for changes. Load balancers tell each other how far they are. One that is behind reads the
- * database. If that does not help soon, it asks the other one for the documents, page by page.
+ * database. If that does not help soon, it asks the other one for the documents, page by page. One that cannot use the database
+ * is told if the database has lost its latest change, and then asks for everything.
  *
  * <p>Has no thread and no clock; times are milliseconds of a clock that only goes forward. Not thread-safe.
  */
@@ -38,8 +40,12 @@ final class PeerExchange {
     interface Store {
         Mirror mirror();
 
-        /** Uses what another load balancer has, if it is still newer. */
-        void adopt(Mirror newer);
+        /**
+         * Uses what another load balancer has, if that is still newer, or this one is still at the lost position.
+         *
+         * @return whether it does
+         */
+        boolean adopt(Mirror other, Mirror.Position lost);
 
         /** Reads the database soon. */
         void readSoon();
@@ -56,17 +62,25 @@ final class PeerExchange {
      * @param connected whether it can use the database
      * @param aheadSince since when it is known to have more than this one
      */
-    private record Peer(long serial, boolean connected, long heardAt, long aheadSince) {}
+    private record Peer(Mirror.Position position, boolean connected, long heardAt, long aheadSince) {
+        long serial() {
+            return position.serial();
+        }
+    }
 
     /** Documents on their way here. They count only when all have come. */
     private static final class Transfer {
         private final String from;
         private final boolean whole;
         private final Mirror.Builder entries;
+        /** The own position, if the database no longer has it; else the start. */
+        private final Mirror.Position lost;
+
         private long after;
         private long askedAt;
 
-        private Transfer(String from, Mirror base) {
+        private Transfer(String from, Mirror base, Mirror.Position lost) {
+            this.lost = lost;
             this.from = from;
             this.whole = base.serial() == 0;
             this.entries = base.next();
@@ -76,10 +90,14 @@ final class PeerExchange {
 
     private final Store store;
     private final Map<String, Peer> peers = new HashMap<>();
+    /** Those without the database whose position is not the own one, until the database has been read. */
+    private final Set<String> doubted = new HashSet<>();
+
     private Set<String> others = Set.of();
     private @Nullable Transfer transfer;
     private String told = "";
     private long toldAt;
+    private boolean toldConnected;
 
     PeerExchange(Store store) {
         this.store = store;
@@ -107,17 +125,16 @@ final class PeerExchange {
     /**
      * To be called after every change, and some times a second.
      *
-     * @param serial of the latest change that is in force here
+     * @param inForce the latest change that is in force here
      * @param connected whether this load balancer can use the database
      */
-    void tick(long serial, boolean connected, long now) {
-        String position = MirrorJson.text(MirrorJson.object()
-                .put("type", "position")
-                .put("serial", serial)
-                .put("connected", connected));
+    void tick(Mirror.Position inForce, boolean connected, long now) {
+        String position = 
+                MirrorJson.text(MirrorJson.write(inForce).put("type", "position").put("connected", connected));
         if (!position.equals(told) || now - toldAt >= REPEAT_MILLIS) {
             told = position;
             toldAt = now;
+            toldConnected = connected;
             others.forEach(id -> store.send(id, position));
         }
         if (transfer != null && now - transfer.askedAt >= PAGE_MILLIS) {
@@ -126,8 +143,34 @@ final class PeerExchange {
             transfer = null;
         }
         if (transfer == null) {
-            source(now).ifPresent(id -> ask(new Transfer(id, store.mirror()), now));
+            source(now).ifPresent(id -> ask(new Transfer(id, store.mirror(), Mirror.Position.START), now));
         }
+        doubted.removeIf(this::settle);
+    }
+
+    /**
+     * Tells another load balancer if a read that began after its note did not find its change. It has no other way to learn that,
+     * and would take nothing until the serials have passed its own.
+     *
+     * @return false while there was no such read
+     */
+    private boolean settle(String id) {
+        Peer peer = peers.get(id);
+        if (peer == null) {
+            return true;
+        }
+        if (store.lastRead() < peer.heardAt()) {
+            return false;
+        }
+        if (lacks(peer.position())) {
+            store.send(id, MirrorJson.text(MirrorJson.write(peer.position()).put("type", "lost")));
+        }
+        return true;
+    }
+
+    private boolean lacks(Mirror.Position other) {
+        Mirror.Position own = store.mirror().position();
+        return other.serial() >= own.serial() && !other.equals(own);
     }
 
     /** One that is ahead. Not if the database was read after it said so: then it has changes that the database lost. */
@@ -160,6 +203,7 @@ final class PeerExchange {
                 case "position" -> position(from, note, now);
                 case "ask" -> answer(from, note.path("after").asLong());
                 case "page" -> page(from, note, now);
+                case "lost" -> lost(from, MirrorJson.readPosition(note), now);
                 default -> LOG.debug("load balancer {} sent a note of a newer version", from);
             }
         } catch (IllegalArgumentException e) {
@@ -169,22 +213,32 @@ final class PeerExchange {
 
     private void position(String from, JsonNode note, long now) {
         long own = store.mirror().serial();
-        long serial = note.path("serial").asLong();
+        Mirror.Position position = MirrorJson.readPosition(note);
+        boolean connected = note.path("connected").asBoolean();
         Peer before = peers.get(from);
         boolean stillAhead = before != null && before.serial() > own && store.lastRead() < before.heardAt();
         peers.put(
                 from,
-                new Peer(
-                        serial,
-                        note.path("connected").asBoolean(),
-                        now,
-                        before != null && stillAhead ? before.aheadSince() : now));
+                new Peer(position, connected, now, before != null && stillAhead ? before.aheadSince() : now));
         if (before == null) {
             // It may have missed the position of this one, because it did not know this one yet.
             told = "";
         }
-        if (serial > own) {
+        if (connected && !toldConnected && position.serial() <= own && !position.equals(store.mirror().position())) {
+            // The database may have lost changes. The other one checks that when it hears this position.
+            told = "";
+        }
+        if (lacks(position)) {
             store.readSoon();
+            if (!connected) {
+                doubted.add(from);
+            }
+        }
+    }
+
+    private void lost(String from, Mirror.Position lost, long now) {
+        if (transfer == null && lost.equals(store.mirror().position())) {
+            ask(new Transfer(from, Mirror.EMPTY, lost), now);
         }
     }
 
@@ -229,13 +283,15 @@ final class PeerExchange {
         Optional<Mirror> complete = MirrorJson.build(running.entries, page);
         if (complete.isEmpty() && !running.whole) {
             // The two differ in older changes, too.
-            ask(new Transfer(from, Mirror.EMPTY), now);
+            ask(new Transfer(from, Mirror.EMPTY, running.lost), now);
             return;
         }
-        complete.ifPresent(store::adopt);
+        boolean adopted = complete.isPresent() && store.adopt(complete.get(), running.lost);
         Peer peer = peers.get(from);
-        if (peer != null && (complete.isEmpty() || page.path("serial").asLong() < peer.serial())) {
-            // It does not have what it claims. Asking again at once would not end.
+        if (peer != null
+                && peer.serial() > store.mirror().serial()
+                && (!adopted || page.path("serial").asLong() < peer.serial())) {
+            // It does not have what it claims, or that is of no use. Asking again at once would not end.
             peers.remove(from);
         }
     }

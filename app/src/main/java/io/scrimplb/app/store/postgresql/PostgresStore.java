@@ -134,7 +134,7 @@ public final class PostgresStore implements ClusterStore {
         try {
             task.run();
             publish();
-            exchange.tick(published.serial(), documents.failure().isEmpty(), Follower.millis());
+            exchange.tick(published.position(), documents.failure().isEmpty(), Follower.millis());
             updateStatus();
             spreading.removeIf(this::finish);
         } catch (RuntimeException | Error e) {
@@ -310,8 +310,8 @@ public final class PostgresStore implements ClusterStore {
         }
 
         @Override
-        public void adopt(Mirror newer) {
-            documents.adopt(newer);
+        public boolean adopt(Mirror other, Mirror.Position lost) {
+            return documents.adopt(other, lost);
         }
 
         @Override

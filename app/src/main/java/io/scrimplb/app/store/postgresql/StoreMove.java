@@ -35,9 +35,15 @@ public final class StoreMove {
      * Adds the revisions that the database lacks, all or none.
      *
      * @param owner a connection of the role that owns the tables
-     * @throws StoreException if a document has a conflict, or was changed in both stores
+     * @throws StoreException if a document has a conflict, is not valid, or was changed in both stores
      */
-    public static Moved toDatabase(EmbeddedFiles files, Connection owner) throws SQLException, StoreException {
+    public static Moved toDatabase(EmbeddedFiles files, Connection owner, ConfigurationRules rules)
+            throws SQLException, StoreException {
+        // The embedded store uses the valid part of a document, but from the database nothing of it would count.
+        List<String> problems = rules.problems(files.current());
+        if (!problems.isEmpty()) {
+            throw new StoreException(StoreException.Kind.INVALID, problems.get(0));
+        }
         owner.setAutoCommit(false);
         int documents = 0;
         int revisions = 0;
@@ -163,6 +169,13 @@ public final class StoreMove {
         Map<String, String> newIds = new HashMap<>();
         List<Revision> revisions = new ArrayList<>();
         List<String> replaced = new ArrayList<>();
+        // If the log was shortened, nothing links it to what the files have from before the move to the database.
+        Revision oldest = history.get(0);
+        for (Revision before : files.revisions(key)) {
+            if (before.number() < oldest.number() && !before.time().isAfter(oldest.time())) {
+                replaced.add(before.id());
+            }
+        }
         for (Revision written : history) {
             List<String> parents = written.parents().stream()
                     .map(id -> newIds.getOrDefault(id, id))

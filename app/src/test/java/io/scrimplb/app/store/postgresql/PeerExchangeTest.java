@@ -13,6 +13,8 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two load balancers pass documents on, with a clock of the test. */
 class PeerExchangeTest {
@@ -28,6 +30,7 @@ class PeerExchangeTest {
         private final PeerExchange exchange = new PeerExchange(this);
         private Mirror mirror = Mirror.EMPTY;
         private boolean reachesDatabase;
+        private boolean refuses;
         private long lastRead = Long.MIN_VALUE;
 
         Side(String name, String other) {
@@ -41,8 +44,9 @@ class PeerExchangeTest {
         }
 
         @Override
-        public void adopt(Mirror newer) {
-            mirror = newer;
+        public boolean adopt(Mirror other, Mirror.Position lost) {
+            mirror = refuses ? mirror : other;
+            return !refuses;
         }
 
         @Override
@@ -67,7 +71,7 @@ class PeerExchangeTest {
     private void runUntil(long end) {
         for (; now <= end; now += 100) {
             for (Side side : List.of(ahead, behind)) {
-                side.exchange.tick(side.mirror.serial(), side.reachesDatabase, now);
+                side.exchange.tick(side.mirror.position(), side.reachesDatabase, now);
             }
             while (!network.isEmpty()) {
                 network.remove().run();
@@ -112,6 +116,30 @@ class PeerExchangeTest {
         ahead.mirror = with(with(Mirror.EMPTY, "blog", "{}"), "shop", "{}");
         runUntil(1_000);
         assertThat(behind.mirror.configuration()).isEqualTo(ahead.mirror.configuration());
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void oneWithoutTheDatabaseLearnsThatAFailoverLostItsChanges(int lost) {
+        for (int i = 0; i < lost; i++) {
+            ahead.mirror = with(ahead.mirror, "lost" + i, "{}");
+        }
+        runUntil(1_000);
+        Mirror inDatabase = with(Mirror.EMPTY, "blog", "{}");
+        behind.mirror = inDatabase;
+        behind.reachesDatabase = true;
+        runUntil(2_000);
+        assertThat(ahead.mirror.configuration()).isEqualTo(inDatabase.configuration());
+    }
+
+    @Test
+    void oneThatHasNotReadTheDatabaseDoesNotSayThatChangesAreLost() {
+        Mirror newest = with(with(Mirror.EMPTY, "blog", "{}"), "shop", "{}");
+        ahead.mirror = newest;
+        behind.refuses = true;
+        runUntil(4 * PeerExchange.REPEAT_MILLIS);
+        assertThat(ahead.mirror).isSameAs(newest);
+        assertThat(pages).as("pages that were of no use").isBetween(1, 10);
     }
 
     @Test
