@@ -21,8 +21,12 @@ public final class Stores {
     static ClusterStore start(LoadBalancerConfig config, ConfigurationRules rules, Metrics metrics) {
         if (config.store().type() == StoreConfig.Type.POSTGRESQL) {
             ClusterStore store = PostgresStore.start(config.store(), state(config), rules);
-            Supplier<StoreStatus.Following> now = () -> store.status().following().orElseThrow();
-            metrics.database(StoreStatus.Way.class, () -> now.get().way(), () -> now.get().serial());
+            Supplier<StoreStatus.Following> now =
+                    () -> store.status().following().orElseThrow();
+            metrics.database(
+                    StoreStatus.Way.class,
+                    () -> now.get().way(),
+                    () -> now.get().serial());
             return store;
         }
         return EmbeddedStore.start(state(config), rules, Clock.systemUTC());

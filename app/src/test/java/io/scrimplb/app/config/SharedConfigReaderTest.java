@@ -61,7 +61,8 @@ final class SharedConfigReaderTest {
                 "applications/b", "{'maintenance': {}}");
         SharedConfig next = SharedConfigReader.read(fresh.texts(), first).config();
         assertThat(next.staticBackends()).isEqualTo(fresh.config().staticBackends());
-        assertThat(next.staticBackends().get(0)).isSameAs(first.config().staticBackends().get(0));
+        assertThat(next.staticBackends().get(0))
+                .isSameAs(first.config().staticBackends().get(0));
         assertThat(next.application("a")).isSameAs(first.config().application("a"));
         assertThat(next.application("b").maintenance()).isPresent();
 

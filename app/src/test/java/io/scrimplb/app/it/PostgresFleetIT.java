@@ -299,7 +299,7 @@ class PostgresFleetIT {
         }
         database.stop();
         first.store().put("type", "embedded");
-        first.start();
+        start(first);
         all.get(1).store().put("type", "embedded");
         all.get(1).start();
         for (DatabaseBalancer balancer : all.subList(0, 2)) {
@@ -313,7 +313,7 @@ class PostgresFleetIT {
     private void startAll() throws IOException {
         for (DatabaseBalancer balancer : all) {
             balancer.store().put("type", "postgresql");
-            balancer.start();
+            start(balancer);
         }
         for (DatabaseBalancer balancer : all) {
             Waiting.until(
@@ -323,6 +323,14 @@ class PostgresFleetIT {
                                     .path("present")
                                     .size()
                             == 3);
+        }
+    }
+
+    /** Waits for the first one. If all start at once, each may found a cluster, and merging them takes long. */
+    private void start(DatabaseBalancer balancer) throws IOException {
+        Scrimp process = balancer.start();
+        if (balancer.equals(all.get(0))) {
+            process.awaitLog("founded the cluster");
         }
     }
 

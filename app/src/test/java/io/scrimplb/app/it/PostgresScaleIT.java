@@ -73,7 +73,8 @@ class PostgresScaleIT {
             Figures.tell("resident memory with " + HEAP, memory.nowKiB() / 1024 + " MiB");
         }
 
-        assertThat(balancer.storeCommand("prune --keep-days 0 --owner scrimp_owner").stdout())
+        assertThat(balancer.storeCommand("prune --keep-days 0 --owner scrimp_owner")
+                        .stdout())
                 .containsExactly("deleted 3 old revisions");
 
         Waiting.until("the copy is written", () -> Files.exists(balancer.copy()));

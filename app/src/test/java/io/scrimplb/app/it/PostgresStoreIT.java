@@ -179,10 +179,12 @@ class PostgresStoreIT {
                 assertThat(files.revisions(BLOG)).containsExactlyInAnyOrderElementsOf(store.history(BLOG));
                 assertThat(files.current().content(OLD)).contains(VALID);
                 assertThat(files.current().documents().get(OLD).conflicts()).isEmpty();
-                assertThat(StoreMove.toDatabase(files, owner, Stores.rules()).revisions()).isZero();
+                assertThat(StoreMove.toDatabase(files, owner, Stores.rules()).revisions())
+                        .isZero();
 
                 Revision later = change(files, "{\"max-in-flight\":6}");
-                assertThat(StoreMove.toDatabase(files, owner, Stores.rules()).revisions()).isOne();
+                assertThat(StoreMove.toDatabase(files, owner, Stores.rules()).revisions())
+                        .isOne();
                 Waiting.until("it arrives", () -> store.history(BLOG).get(0).equals(later));
 
                 change(files, "{\"max-in-flight\":7}");

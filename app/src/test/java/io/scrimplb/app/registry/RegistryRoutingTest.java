@@ -325,7 +325,9 @@ class RegistryRoutingTest {
         assertThat(cluster.problems()).anyMatch(p -> p.contains("applications are known already"));
 
         cluster.registry.staticApplications(List.of(fromFile("legacy", ApplicationProtocol.HTTP, "a.example.com")));
-        assertThat(cluster.endpoints("legacy")).as("static backends do not count").containsExactly("static");
+        assertThat(cluster.endpoints("legacy"))
+                .as("static backends do not count")
+                .containsExactly("static");
 
         cluster.announce("web0");
         cluster.announce("web5", http("app-5-0", "h0-5"));

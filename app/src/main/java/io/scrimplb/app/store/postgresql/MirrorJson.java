@@ -51,7 +51,8 @@ final class MirrorJson {
     }
 
     static Mirror.Position readPosition(JsonNode json) {
-        return new Mirror.Position(json.path("serial").asLong(), json.path("revision").asText());
+        return new Mirror.Position(
+                json.path("serial").asLong(), json.path("revision").asText());
     }
 
     /** Ends a mirror; empty if it does not have the documents that the head describes. */

@@ -129,8 +129,8 @@ final class PeerExchange {
      * @param connected whether this load balancer can use the database
      */
     void tick(Mirror.Position inForce, boolean connected, long now) {
-        String position = 
-                MirrorJson.text(MirrorJson.write(inForce).put("type", "position").put("connected", connected));
+        String position = MirrorJson.text(
+                MirrorJson.write(inForce).put("type", "position").put("connected", connected));
         if (!position.equals(told) || now - toldAt >= REPEAT_MILLIS) {
             told = position;
             toldAt = now;
@@ -217,14 +217,15 @@ final class PeerExchange {
         boolean connected = note.path("connected").asBoolean();
         Peer before = peers.get(from);
         boolean stillAhead = before != null && before.serial() > own && store.lastRead() < before.heardAt();
-        peers.put(
-                from,
-                new Peer(position, connected, now, before != null && stillAhead ? before.aheadSince() : now));
+        peers.put(from, new Peer(position, connected, now, before != null && stillAhead ? before.aheadSince() : now));
         if (before == null) {
             // It may have missed the position of this one, because it did not know this one yet.
             told = "";
         }
-        if (connected && !toldConnected && position.serial() <= own && !position.equals(store.mirror().position())) {
+        if (connected
+                && !toldConnected
+                && position.serial() <= own
+                && !position.equals(store.mirror().position())) {
             // The database may have lost changes. The other one checks that when it hears this position.
             told = "";
         }

@@ -128,6 +128,7 @@ class PeerExchangeTest {
         Mirror inDatabase = with(Mirror.EMPTY, "blog", "{}");
         behind.mirror = inDatabase;
         behind.reachesDatabase = true;
+        behind.readSoon();
         runUntil(2_000);
         assertThat(ahead.mirror.configuration()).isEqualTo(inDatabase.configuration());
     }
