@@ -7,6 +7,8 @@ import java.sql.Connection;
 import java.sql.SQLException;
 import java.time.Duration;
 import java.util.Properties;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 import org.postgresql.Driver;
 import org.slf4j.LoggerFactory;
@@ -14,6 +16,14 @@ import org.slf4j.LoggerFactory;
 /** Opens connections to the primary server of a database. Immutable. */
 public final class Database {
     private static final int MAX_ERROR_CHARS = 300;
+
+    /** Kept, or its level would be forgotten. */
+    private static final Logger DRIVER_LOG = Logger.getLogger("org.postgresql");
+
+    static {
+        // It writes past our log, at every attempt to connect, what the exception says too.
+        DRIVER_LOG.setLevel(Level.OFF);
+    }
 
     private final StoreConfig.Login login;
 

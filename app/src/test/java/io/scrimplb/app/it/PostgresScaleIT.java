@@ -35,8 +35,14 @@ class PostgresScaleIT {
         DatabaseBalancer balancer =
                 new DatabaseBalancer(rig, directory, port, List.of(port), "127.0.0.1:" + database.port());
         balancer.store().put("type", "postgresql").put("timeout", "30s");
-        String url = "jdbc:postgresql://127.0.0.1:" + database.port() + "/scrimp?sslmode=verify-full&sslrootcert=";
-        balancer.store().put("url", url + database.certificate());
+        String rest = ":" + database.port() + "/scrimp?sslmode=verify-full&sslrootcert=" + database.certificate();
+        balancer.store().put("url", "jdbc:postgresql://localhost" + rest);
+        assertThat(balancer.storeCommand("migrate").stderr())
+                .as("the certificate is for the address, not for the name")
+                .singleElement()
+                .asString()
+                .contains("localhost could not be verified");
+        balancer.store().put("url", "jdbc:postgresql://127.0.0.1" + rest);
         assertThat(balancer.storeCommand("migrate --owner scrimp_owner").stdout())
                 .containsExactly("the tables are now at version 1, and scrimp may use them");
         List<Integer> endpoints = List.of(

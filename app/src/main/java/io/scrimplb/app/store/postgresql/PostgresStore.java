@@ -54,6 +54,9 @@ public final class PostgresStore implements ClusterStore {
     private static final Duration START_WITH_COPY = Duration.ofSeconds(3);
 
     private static final Duration START_WITHOUT_COPY = Duration.ofSeconds(30);
+    /** Each restart of the database means a moment without notifications. That is no reason to look for a firewall. */
+    private static final long QUIET_PULL_MILLIS = 5_000;
+
     private static final long END_SECONDS = 2;
     private static final Logger LOG = LoggerFactory.getLogger(PostgresStore.class);
 
@@ -76,7 +79,8 @@ public final class PostgresStore implements ClusterStore {
     private List<String> refusals = List.of();
     private Map<String, String> otherNames = Map.of();
     private String ownName = "this load balancer";
-    private Way way = Way.PUSH;
+    private Way logged = Way.PUSH;
+    private long notPullingAt = Follower.millis();
 
     private volatile Notes notes = Notes.NONE;
     private volatile StoreStatus status = new StoreStatus(List.of(), List.of(), List.of());
@@ -172,12 +176,17 @@ public final class PostgresStore implements ClusterStore {
         if (now != Way.PUSH) {
             problems.add(explain(now, failure.orElse("")));
         }
-        if (now != way && now == Way.PUSH) {
-            LOG.info("the database pushes its changes again");
-        } else if (now != way) {
-            LOG.warn("{}", problems.get(0));
+        if (now != Way.PULL) {
+            notPullingAt = Follower.millis();
         }
-        way = now;
+        if (now != logged && (now != Way.PULL || Follower.millis() - notPullingAt >= QUIET_PULL_MILLIS)) {
+            logged = now;
+            if (now == Way.PUSH) {
+                LOG.info("the database pushes its changes again");
+            } else {
+                LOG.warn("{}", problems.get(0));
+            }
+        }
         copy.problem().ifPresent(problems::add);
         problems.addAll(refusals);
         List<String> present = new ArrayList<>(otherNames.values());
