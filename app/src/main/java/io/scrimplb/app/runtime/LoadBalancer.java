@@ -147,7 +147,7 @@ public final class LoadBalancer implements RunningRole {
                 this::cannotServe,
                 System::nanoTime);
         this.entries = new EntryPoints(loaded.config().loadBalancer(), state, readiness, metrics);
-        this.store = Stores.start(loaded.config().loadBalancer(), config);
+        this.store = Stores.start(loaded.config().loadBalancer(), config, metrics);
         this.storeProblems = new StoreProblems(store, Clock.systemUTC());
         store.listen(config::use);
         this.fleet = new FleetMonitor(

@@ -16,6 +16,7 @@ import io.scrimplb.app.metrics.AppMetricNames;
 import io.scrimplb.app.metrics.FakeTraffic;
 import io.scrimplb.app.metrics.Metrics;
 import io.scrimplb.app.registry.MemberEvent;
+import io.scrimplb.app.store.StoreStatus;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
@@ -101,6 +102,7 @@ class MetricsPageTest {
                 .collect(Collectors.toMap(result -> result, result -> new LongAdder())));
         metrics.dnsAddresses(() -> 1);
         metrics.virtualIp(() -> true);
+        metrics.database(StoreStatus.Way.class, () -> StoreStatus.Way.PUSH, () -> 1);
         metrics.buffers(() -> 1, () -> 1, () -> 1);
         for (Role role : Role.values()) {
             for (MemberEvent event : MemberEvent.values()) {
