@@ -45,6 +45,7 @@ public record DnsConfig(
      * The authoritative name server. All names are in lower case, without a dot at the end.
      *
      * @param names names in the zone that get the same answers as the zone itself; may begin with {@code *.}
+     * @param records records other than the addresses of the load balancers
      * @param nameServers empty for one with the name {@code ns.ZONE}
      * @param addressesPerAnswer 1 to 12
      * @param rateLimit UDP responses per second to one network; 0 for no limit
@@ -53,10 +54,26 @@ public record DnsConfig(
             InetSocketAddress address,
             String zone,
             List<String> names,
+            List<FixedRecord> records,
             List<NameServer> nameServers,
             Policy policy,
             int addressesPerAnswer,
             int rateLimit) {}
+
+    /** @param value printable ASCII, in the form that {@link RecordType} shows */
+    public record FixedRecord(String name, RecordType type, String value) {}
+
+    /** The types of fixed records. */
+    public enum RecordType {
+        /** {@code 0 issue letsencrypt.org}, without quotes. */
+        CAA,
+        /** {@code other.example.com}. */
+        CNAME,
+        /** {@code 10 mail.example.com}. */
+        MX,
+        /** Any text. */
+        TXT
+    }
 
     /** @param addresses needed if the name is in the zone */
     public record NameServer(String name, List<InetAddress> addresses) {}
@@ -86,13 +103,28 @@ public record DnsConfig(
      * @param algorithm such as {@code hmac-sha256}
      * @param secret in Base64; must not be logged
      */
-    public record Rfc2136(HostPort server, String keyName, String algorithm, String secret) implements Target {}
+    public record Rfc2136(HostPort server, String keyName, String algorithm, String secret) implements Target {
+        @Override
+        public String toString() {
+            return "Rfc2136[" + server + ", " + keyName + "]";
+        }
+    }
 
     /** @param token must not be logged */
-    public record DigitalOcean(URI url, String token) implements Target {}
+    public record DigitalOcean(URI url, String token) implements Target {
+        @Override
+        public String toString() {
+            return "DigitalOcean[" + url.getHost() + "]";
+        }
+    }
 
     /** @param token must not be logged */
-    public record Hetzner(URI url, String token) implements Target {}
+    public record Hetzner(URI url, String token) implements Target {
+        @Override
+        public String toString() {
+            return "Hetzner[" + url.getHost() + "]";
+        }
+    }
 
     /** A program of the operator. */
     public record Command(Path program) implements Target {}

@@ -17,8 +17,11 @@ import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
+import java.util.Set;
+import java.util.stream.Stream;
 
 /** The keys of {@code dns}. */
 final class DnsSchema {
@@ -94,8 +97,8 @@ final class DnsSchema {
     static final Key<List<Values>> NAME_SERVERS = Key.of(
             "name-servers",
             new ListType<>("name servers", ObjectType.withShorthand(SERVER_NAME, SERVER_ADDRESSES)),
-            "The NS records. Default: ns in front of the zone, with the virtual IP or else this load balancer's"
-                    + " address.");
+            "The NS records, as in the zone above. Default: ns in front of the zone, with the address at which this"
+                    + " load balancer answers.");
     static final Key<DnsConfig.Policy> POLICY = Key.of(
                     "policy",
                     ScalarTypes.choice("policy", DnsConfig.Policy.class),
@@ -164,6 +167,7 @@ final class DnsSchema {
                     ADDRESS,
                     TTL,
                     NAMES,
+                    DnsRecordSchema.RECORDS,
                     NAME_SERVERS,
                     POLICY,
                     PER_ANSWER,
@@ -188,7 +192,15 @@ final class DnsSchema {
         if (dns.is(PUBLIC_ADDRESSES, addresses -> addresses.size() > MAX_PUBLIC_ADDRESSES)) {
             problems.add(dns, PUBLIC_ADDRESSES, "has more than " + MAX_PUBLIC_ADDRESSES + " addresses");
         }
-        dns.find(ZONE).ifPresent(zone -> checkNames(dns, zone, problems));
+        if (dns.has(UPDATE) && !dns.has(ADDRESS)) {
+            Stream.of(NAMES, DnsRecordSchema.RECORDS, NAME_SERVERS)
+                    .filter(key -> dns.is(key, list -> !list.isEmpty()))
+                    .forEach(key -> problems.add(dns, key, "has no effect without address; add these at your provider"));
+        }
+        dns.find(ZONE).ifPresent(zone -> {
+            checkNames(dns, zone, problems);
+            checkRecords(dns, zone, problems);
+        });
         dns.find(UPDATE).ifPresent(update -> checkProvider(update, problems));
     }
 
@@ -209,6 +221,18 @@ final class DnsSchema {
         dns.find(UPDATE)
                 .filter(update -> update.is(PARENT, parent -> !isIn(zone, parent)))
                 .ifPresent(update -> problems.add(update, PARENT, "does not contain the name " + zone));
+    }
+
+    private static void checkRecords(Values dns, String zone, ProblemList problems) {
+        List<Values> records = dns.find(DnsRecordSchema.RECORDS).orElse(List.of());
+        records.stream()
+                .filter(record -> record.is(DnsRecordSchema.NAME, name -> !isIn(name, zone)))
+                .forEach(record ->
+                        problems.add(record, DnsRecordSchema.NAME, "must be a full name in the zone " + zone));
+        Set<String> withAddresses = new HashSet<>(List.of(zone, "ns." + zone));
+        dns.find(NAMES).ifPresent(withAddresses::addAll);
+        dns.find(NAME_SERVERS).orElse(List.of()).forEach(each -> each.find(SERVER_NAME).ifPresent(withAddresses::add));
+        DnsRecordSchema.check(records, withAddresses, problems);
     }
 
     private static boolean isIn(String name, String zone) {
@@ -247,6 +271,7 @@ final class DnsSchema {
                 address,
                 dns.need(ZONE),
                 dns.need(NAMES),
+                dns.need(DnsRecordSchema.RECORDS).stream().map(DnsRecordSchema::toConfig).toList(),
                 dns.need(NAME_SERVERS).stream()
                         .map(each -> new DnsConfig.NameServer(each.need(SERVER_NAME), each.need(SERVER_ADDRESSES)))
                         .toList(),

@@ -64,7 +64,6 @@ public final class DnsService implements AutoCloseable {
     private final Map<String, Long> leftOut = new HashMap<>();
 
     private List<InetAddress> told = List.of();
-    private double idle = 1;
     private long ticks;
     private boolean leaving;
     private boolean replaced;
@@ -72,8 +71,9 @@ public final class DnsService implements AutoCloseable {
 
     private volatile Map<InetAddress, Integer> answers = Map.of();
     private volatile Set<InetAddress> toWrite = Set.of();
+    private volatile double idle = 1;
     private volatile boolean listening;
-    private volatile Optional<Problem> noneLive = Optional.empty();
+    private volatile Optional<Problem> badAnswers = Optional.empty();
     private volatile Optional<Problem> notBound = Optional.empty();
 
     /**
@@ -104,12 +104,29 @@ public final class DnsService implements AutoCloseable {
     }
 
     private DnsServer server(DnsConfig.Server own, List<InetAddress> virtual, Metrics metrics) {
-        List<InetAddress> self = virtual.isEmpty() ? publicAddresses(cluster.view()) : virtual;
+        List<InetAddress> self = serverAddresses(
+                own.address().getAddress(),
+                virtual,
+                config.publicAddresses(),
+                cluster.view().self().address().getAddress());
         Zone zone = new Zone(own, config.ttl(), self, new SplittableRandom());
         Responder responder = new Responder(
                 zone, new ResponseRateLimit(own.rateLimit(), new SecureRandom().nextLong(), startedNanos));
         metrics.dnsQueries(responder.counts());
         return new DnsServer(own.address(), virtual, zone, responder);
+    }
+
+    /** Where resolvers reach a name server that listens at an address. */
+    static List<InetAddress> serverAddresses(
+            InetAddress listening, List<InetAddress> virtual, List<InetAddress> published, InetAddress inCluster) {
+        boolean everywhere = listening.isAnyLocalAddress();
+        if (virtual.contains(listening) || published.contains(listening)) {
+            return List.of(listening);
+        }
+        if (everywhere && !virtual.isEmpty()) {
+            return virtual;
+        }
+        return published.isEmpty() ? List.of(everywhere ? inCluster : listening) : published;
     }
 
     private List<InetAddress> publicAddresses(ClusterView view) {
@@ -127,6 +144,7 @@ public final class DnsService implements AutoCloseable {
 
     public void start() {
         repeat(this::tick, TICK_MILLIS);
+        repeat(this::measureLoad, TICK_MILLIS * TICKS_PER_NOTE);
         if (server != null) {
             repeat(this::addressesChanged, TICK_MILLIS * TICKS_PER_NOTE);
         }
@@ -190,9 +208,6 @@ public final class DnsService implements AutoCloseable {
         List<InetAddress> own = serves && config.handOut() && !leaving ? publicAddresses(view) : List.of();
         boolean due = ticks++ % TICKS_PER_NOTE == 0 || !own.equals(told) || replaced;
         told = own;
-        if (due) {
-            measureLoad();
-        }
         DnsNote note = note(own, now);
         live.heard(view.self(), note.withStopWait(stopWaitOf(view.self(), now)), now);
         if (config.tellsClients()) {
@@ -214,11 +229,13 @@ public final class DnsService implements AutoCloseable {
         return live.canSpare(member.id(), now) ? stopWaitMillis : 0;
     }
 
+    /** Reads files, so it must not hold the lock that {@link #noted} needs. */
     private void measureLoad() {
         double load = ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean()).getCpuLoad();
         if (load >= 0) {
             // Smoothed over about ten notes. Clients follow only after the TTL, so a quick weight would swing.
-            idle += (1 - load - idle) / 10;
+            double before = idle;
+            idle = before + (1 - load - before) / 10;
         }
     }
 
@@ -254,14 +271,11 @@ public final class DnsService implements AutoCloseable {
         }
         answers = next;
         boolean settled = live.isSettled(now);
-        if (live.anyLive() || !settled) {
-            noneLive = Optional.empty();
-        } else if (noneLive.isEmpty()) {
-            noneLive = Optional.of(new Problem(
-                    "dns",
-                    "no load balancer is ready, so clients get the last known addresses, if any; see /readyz of each",
-                    Instant.now()));
-        }
+        Optional<Problem> before = badAnswers;
+        badAnswers = live.fault()
+                .filter(fault -> settled)
+                .map(fault -> before.filter(known -> known.message().equals(fault))
+                        .orElseGet(() -> new Problem("dns", fault, Instant.now())));
         // One that fails has passed the duty on, but tries until it succeeds, which ends its problem.
         boolean updates = (keeper != null && keeper.problem().isPresent())
                 || live.updater(view, now)
@@ -299,7 +313,7 @@ public final class DnsService implements AutoCloseable {
 
     public List<Problem> problems() {
         List<Problem> problems = new ArrayList<>();
-        noneLive.ifPresent(problems::add);
+        badAnswers.ifPresent(problems::add);
         notBound.ifPresent(problems::add);
         if (keeper != null) {
             keeper.problem().ifPresent(problems::add);

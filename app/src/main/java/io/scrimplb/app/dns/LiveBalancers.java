@@ -2,7 +2,9 @@ package io.scrimplb.app.dns;
 
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
+import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -41,8 +43,12 @@ final class LiveBalancers {
         updatedNanos = now;
     }
 
-    /** Returns whether the sender is new. */
+    /** Also forgets those that have long been silent. Returns whether the sender is new. */
     boolean heard(Member from, DnsNote note, long now) {
+        // What a member asked to leave out lasts longer than the member.
+        heard.values()
+                .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
+                        && each.note().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
         if (!note.addresses().isEmpty()) {
             heard.values()
                     .removeIf(before ->
@@ -57,10 +63,6 @@ final class LiveBalancers {
             listeningSince = now;
         }
         updatedNanos = now;
-        // What a member asked to leave out lasts longer than the member.
-        heard.values()
-                .removeIf(each -> now - each.nanos() > REPLACEMENT_NANOS
-                        && each.note().leftOut().keySet().stream().noneMatch(id -> each.leavesOut(id, now)));
         if (!isSettled(now)) {
             return;
         }
@@ -105,6 +107,24 @@ final class LiveBalancers {
 
     boolean anyLive() {
         return anyLive;
+    }
+
+    /** What an operator should know about the answers. */
+    Optional<String> fault() {
+        if (!anyLive) {
+            return Optional.of(
+                    "no load balancer is ready, so clients get the last known addresses, if any; see /readyz of each");
+        }
+        // Only private ones are what a private network wants.
+        return answers.keySet().stream()
+                .filter(address -> PrivateAddresses.isPrivate(address)
+                        && answers.keySet().stream()
+                                .anyMatch(other ->
+                                        other.getClass() == address.getClass() && !PrivateAddresses.isPrivate(other)))
+                .map(InetAddress::getHostAddress)
+                .min(Comparator.naturalOrder())
+                .map(address -> "clients get the private address " + address
+                        + " among public ones; set dns.public-addresses or dns.hand-out on that load balancer");
     }
 
     /** Whether clients would have somewhere else to go without a member. */

@@ -27,7 +27,13 @@ final class Responder {
     /** For queries and UDP responses. Fits every IPv6 path without fragments. */
     static final int MAX_BYTES = 1_232;
 
+    /** How much longer than its query a UDP response may be: 12 IPv6 addresses. Longer answers need TCP, which cannot be forged. */
+    static final int MAX_GROWTH_BYTES = 12 * 28;
+
     private static final int PLAIN_UDP_BYTES = 512;
+
+    /** Services that answer any datagram, such as chargen, time and NTP, have ports below this one. */
+    private static final int FIRST_CLIENT_PORT = 1_024;
 
     private final Zone zone;
     private final ResponseRateLimit limit;
@@ -61,7 +67,17 @@ final class Responder {
             limited.increment();
             return null;
         }
-        return respond(query, true, verdict == ResponseRateLimit.Verdict.TRUNCATE);
+        byte[] response = respond(query, true, verdict == ResponseRateLimit.Verdict.TRUNCATE);
+        boolean understood = response != null && response.length > Header.LENGTH;
+        return understood || (response != null && mayGetError(query, client)) ? response : null;
+    }
+
+    /**
+     * One forged packet can make another service send its response here. If that got an error, and the service answered again, the two
+     * would never stop. So the sender must be a client, and count at most one question, which no text does.
+     */
+    private static boolean mayGetError(byte[] query, InetSocketAddress client) {
+        return client.getPort() >= FIRST_CLIENT_PORT && query[4] == 0 && (query[5] == 0 || query[5] == 1);
     }
 
     /** Returns null if nothing must be sent. */
@@ -103,7 +119,7 @@ final class Responder {
                     new OPTRecord(MAX_BYTES, upper, 0, edns.getFlags() & ExtendedFlags.DO), Section.ADDITIONAL);
             room = Math.max(room, Math.min(edns.getPayloadSize(), MAX_BYTES));
         }
-        return response.toWire(udp ? room : Message.MAXLENGTH);
+        return response.toWire(udp ? Math.min(room, wire.length + MAX_GROWTH_BYTES) : Message.MAXLENGTH);
     }
 
     /** Returns null unless it is one question, with or without EDNS. */

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.socket.SocketChannel;
 import io.netty.handler.codec.LengthFieldBasedFrameDecoder;
@@ -25,6 +26,9 @@ final class TcpQueries extends ChannelInitializer<SocketChannel> {
 
     /** Time for a client to send its next query completely. */
     static final Duration IDLE = Duration.ofSeconds(5);
+
+    /** What is read from a connection before the other sockets get their turn, so that pipelined queries do not starve UDP. */
+    static final int BYTES_PER_TURN = 128;
 
     private final Responder responder;
     private final Duration idle;
@@ -47,6 +51,7 @@ final class TcpQueries extends ChannelInitializer<SocketChannel> {
         makeRoom(network);
         open.put(channel, network);
         var unused = channel.closeFuture().addListener(closed -> open.remove(channel));
+        channel.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(BYTES_PER_TURN).maxMessagesPerRead(1));
         channel.pipeline()
                 .addLast(
                         new LengthFieldBasedFrameDecoder(

@@ -4,8 +4,10 @@ import io.scrimplb.app.config.DnsConfig;
 import java.net.Inet4Address;
 import java.net.Inet6Address;
 import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,8 +16,11 @@ import java.util.Set;
 import java.util.random.RandomGenerator;
 import org.xbill.DNS.AAAARecord;
 import org.xbill.DNS.ARecord;
+import org.xbill.DNS.CNAMERecord;
 import org.xbill.DNS.DClass;
+import org.xbill.DNS.DNSOutput;
 import org.xbill.DNS.Flags;
+import org.xbill.DNS.MXRecord;
 import org.xbill.DNS.Message;
 import org.xbill.DNS.NSRecord;
 import org.xbill.DNS.Name;
@@ -27,11 +32,14 @@ import org.xbill.DNS.Type;
 
 /** The records of the one zone that the server answers for. Not thread-safe. */
 final class Zone {
-    /** For the records of name servers, which do not follow the load balancers. */
-    private static final long FIXED_TTL_SECONDS = 3_600;
+    /** For the configured name servers, which do not follow the load balancers. */
+    private static final long SERVER_TTL_SECONDS = 3_600;
+
+    private static final int MAX_STRING_BYTES = 255;
 
     private final Name apex;
     private final long ttlSeconds;
+    private final long serverTtlSeconds;
     private final SOARecord soa;
     private final List<Record> nameServers = new ArrayList<>();
     /** Addresses of the name servers in the zone. */
@@ -42,6 +50,11 @@ final class Zone {
     private final Set<Name> existing = new HashSet<>();
     /** The names directly above a wildcard. */
     private final Set<Name> aboveWildcards = new HashSet<>();
+    /**
+     * The records of the configuration, and an empty list for each name above them. Unlike in RFC 4592 they hide no wildcard, or a
+     * record for {@code _acme-challenge.blog} would take the addresses from {@code blog}.
+     */
+    private final Map<Name, List<Record>> fixed = new HashMap<>();
 
     private final AddressPool ipv4;
     private final AddressPool ipv6;
@@ -51,6 +64,8 @@ final class Zone {
     Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
         this.apex = name(config.zone());
         this.ttlSeconds = ttl.toSeconds();
+        // Resolvers prefer these records to the delegation. The default knows of one server only, so they must not keep it for long.
+        this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);
         List<DnsConfig.NameServer> servers = config.nameServers().isEmpty()
@@ -58,7 +73,7 @@ final class Zone {
                 : config.nameServers();
         for (DnsConfig.NameServer server : servers) {
             Name name = name(server.name());
-            nameServers.add(new NSRecord(apex, DClass.IN, FIXED_TTL_SECONDS, name));
+            nameServers.add(new NSRecord(apex, DClass.IN, serverTtlSeconds, name));
             if (name.subdomain(apex)) {
                 hosts.put(name, server.addresses());
                 exists(name);
@@ -72,6 +87,7 @@ final class Zone {
                 aboveWildcards.add(new Name(name, 1));
             }
         }
+        config.records().forEach(this::addFixed);
         // The zone cannot be transferred, so nobody reads the serial number or the three times after it.
         this.soa = new SOARecord(
                 apex,
@@ -88,6 +104,39 @@ final class Zone {
 
     private static Name name(String text) {
         return Name.fromConstantString(text + ".");
+    }
+
+    private void addFixed(DnsConfig.FixedRecord config) {
+        Name name = name(config.name());
+        for (int cut = 0; cut <= name.labels() - apex.labels(); cut++) {
+            fixed.putIfAbsent(new Name(name, cut), new ArrayList<>());
+        }
+        String[] words = config.value().split(" ", 3);
+        Record record = switch (config.type()) {
+            case CNAME -> new CNAMERecord(name, DClass.IN, ttlSeconds, name(config.value()));
+            case MX -> new MXRecord(name, DClass.IN, ttlSeconds, Integer.parseInt(words[0]), name(words[1]));
+            case CAA -> caa(name, Integer.parseInt(words[0]), words[1], words[2]);
+            case TXT -> txt(name, config.value());
+        };
+        fixed.computeIfAbsent(name, unused -> new ArrayList<>()).add(record);
+    }
+
+    /** As bytes, like {@link #txt}, because the constructors of dnsjava take a backslash for an escape and refuse long values. */
+    private Record caa(Name name, int flags, String tag, String value) {
+        DNSOutput data = new DNSOutput();
+        data.writeU8(flags);
+        data.writeCountedString(tag.getBytes(StandardCharsets.US_ASCII));
+        data.writeByteArray(value.getBytes(StandardCharsets.US_ASCII));
+        return Record.newRecord(name, Type.CAA, DClass.IN, ttlSeconds, data.toByteArray());
+    }
+
+    private Record txt(Name name, String value) {
+        DNSOutput data = new DNSOutput();
+        byte[] text = value.getBytes(StandardCharsets.US_ASCII);
+        for (int from = 0; from < text.length; from += MAX_STRING_BYTES) {
+            data.writeCountedString(Arrays.copyOfRange(text, from, Math.min(text.length, from + MAX_STRING_BYTES)));
+        }
+        return Record.newRecord(name, Type.TXT, DClass.IN, ttlSeconds, data.toByteArray());
     }
 
     private void exists(Name name) {
@@ -113,7 +162,12 @@ final class Zone {
         int type = asked == Type.ANY ? Type.A : asked;
         boolean wildcard = !existing.contains(name) && matchesWildcard(name);
         List<InetAddress> host = hosts.get(name);
-        if (type == Type.A || type == Type.AAAA) {
+        List<Record> configured = fixed.getOrDefault(name, List.of()).stream()
+                .filter(record -> record.getType() == type || record.getType() == Type.CNAME)
+                .toList();
+        if (!configured.isEmpty()) {
+            configured.forEach(record -> response.addRecord(record, Section.ANSWER));
+        } else if (type == Type.A || type == Type.AAAA) {
             if (wildcard || balanced.contains(name)) {
                 if (empty) {
                     // Resolvers then ask another server. They would remember an empty answer.
@@ -122,7 +176,7 @@ final class Zone {
                 }
                 add(name, type, ttlSeconds, (type == Type.A ? ipv4 : ipv6).pick(), response);
             } else if (host != null) {
-                add(name, type, FIXED_TTL_SECONDS, host, response);
+                add(name, type, serverTtlSeconds, host, response);
             }
         } else if (type == Type.SOA && name.equals(apex)) {
             response.addRecord(soa, Section.ANSWER);
@@ -132,7 +186,7 @@ final class Zone {
         response.getHeader().setFlag(Flags.AA);
         if (response.getHeader().getCount(Section.ANSWER) == 0) {
             response.addRecord(soa, Section.AUTHORITY);
-            if (!wildcard && !existing.contains(name)) {
+            if (!wildcard && !existing.contains(name) && !fixed.containsKey(name)) {
                 response.getHeader().setRcode(Rcode.NXDOMAIN);
             }
         }

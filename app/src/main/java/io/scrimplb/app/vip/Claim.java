@@ -11,8 +11,9 @@ import java.util.Optional;
  * @param fit whether it can serve at the address
  * @param term grows with each takeover; that of the sender's takeover if it holds the address, else the highest that it knows
  * @param replaced whether a new process on the same host is about to take the sender's place
+ * @param taking whether a hook of the sender may still move the address there, even if the sender has given it up
  */
-record Claim(int priority, boolean fit, boolean holds, long term, boolean replaced) {
+record Claim(int priority, boolean fit, boolean holds, long term, boolean replaced, boolean taking) {
     private static final JsonTrees JSON = new JsonTrees();
 
     /** Leaves room to count on. */
@@ -25,7 +26,8 @@ record Claim(int priority, boolean fit, boolean holds, long term, boolean replac
                 .put("fit", fit)
                 .put("holds", holds)
                 .put("term", term)
-                .put("replaced", replaced));
+                .put("replaced", replaced)
+                .put("taking", taking));
     }
 
     /** Empty if the text is not a claim, or one for another address. */
@@ -38,7 +40,8 @@ record Claim(int priority, boolean fit, boolean holds, long term, boolean replac
                             note.path("fit").asBoolean(),
                             note.path("holds").asBoolean(),
                             Math.min(note.path("term").asLong(), MAX_TERM),
-                            note.path("replaced").asBoolean()))
+                            note.path("replaced").asBoolean(),
+                            note.path("taking").asBoolean()))
                     : Optional.empty();
         } catch (JsonProcessingException e) {
             return Optional.empty();

@@ -2,7 +2,9 @@ package io.scrimplb.app.vip;
 
 import io.scrimplb.membership.Member;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -22,6 +24,9 @@ final class Election {
     /** How long a process that is replaced keeps the address for the next one. */
     static final long REPLACEMENT_NANOS = TimeUnit.SECONDS.toNanos(20);
 
+    /** The time limit of a hook. */
+    static final long LONGEST_HOOK_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     enum Step {
         NONE,
         TAKE,
@@ -39,6 +44,9 @@ final class Election {
     private long term;
     private long highestTerm;
     private boolean contested;
+    /** When the hook of a member that has fallen silent has ended at the latest. It can outlive its process. */
+    private OptionalLong strayHookEnds = OptionalLong.empty();
+
     private long listenUntil;
     private long tickedNanos;
 
@@ -72,6 +80,8 @@ final class Election {
         highestTerm = Math.max(highestTerm, claim.term());
         // One that was not heard may have held the address, and given it up before it could say so.
         contested |= before == null || (before.claim().holds() && before.claim().fit() && !claim.holds());
+        // The provider follows the call that ends last.
+        contested |= before != null && before.claim().taking() && !claim.taking();
     }
 
     /** Whether a member shares the address and is heard. */
@@ -97,8 +107,7 @@ final class Election {
                 return Step.RELEASE;
             }
         }
-        others.values()
-                .removeIf(each -> now - each.nanos() > (each.claim().replaced() ? REPLACEMENT_NANOS : SILENCE_NANOS));
+        forgetSilent(now);
         boolean announce = contested;
         contested = false;
         if (holds) {
@@ -114,6 +123,21 @@ final class Election {
             return Step.TAKE;
         }
         return Step.NONE;
+    }
+
+    private void forgetSilent(long now) {
+        for (Heard each : List.copyOf(others.values())) {
+            if (now - each.nanos() > (each.claim().replaced() ? REPLACEMENT_NANOS : SILENCE_NANOS)) {
+                others.remove(each.from().id());
+                if (each.claim().taking()) {
+                    strayHookEnds = OptionalLong.of(now + LONGEST_HOOK_NANOS);
+                }
+            }
+        }
+        if (strayHookEnds.isPresent() && now - strayHookEnds.getAsLong() >= 0) {
+            strayHookEnds = OptionalLong.empty();
+            contested = true;
+        }
     }
 
     private boolean winsConflict(Heard other, String self) {
@@ -137,7 +161,7 @@ final class Election {
         return theirs == priority ? other.from().id().compareTo(self) < 0 : theirs > priority;
     }
 
-    Claim claim(boolean replaced) {
-        return new Claim(priority, fit, holds, holds ? term : highestTerm, replaced);
+    Claim claim(boolean replaced, boolean taking) {
+        return new Claim(priority, fit, holds, holds ? term : highestTerm, replaced, taking);
     }
 }

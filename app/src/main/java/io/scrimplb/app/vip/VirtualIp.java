@@ -24,7 +24,6 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -64,7 +63,6 @@ public final class VirtualIp implements AutoCloseable {
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(named("scrimp-vip"));
     private final ExecutorService hookThread = Executors.newSingleThreadExecutor(named("scrimp-vip-hook"));
     private final ExecutorService arpThread = Executors.newSingleThreadExecutor(named("scrimp-vip-arp"));
-    private final AtomicBoolean hookIsDue = new AtomicBoolean();
     private final CompletableFuture<Boolean> handedOver = new CompletableFuture<>();
     private final long startedNanos = System.nanoTime();
 
@@ -99,7 +97,8 @@ public final class VirtualIp implements AutoCloseable {
                 .map(device -> new KernelAddresses(config.addresses(), device))
                 .orElse(null);
         this.hook = config.hook()
-                .map(program -> new FloatingIpHook(program, config.addresses()))
+                .map(program -> new FloatingIpHook(
+                        program, config.addresses(), task -> submit(hookThread, task), this::hookEnded))
                 .orElse(null);
         this.election = new Election(config.priority(), startedNanos);
     }
@@ -194,7 +193,7 @@ public final class VirtualIp implements AutoCloseable {
         } catch (IOException e) {
             failed(e);
         }
-        tell(election.claim(false), ticks++ % TICKS_PER_GREETING == 0 || newcomer);
+        tell(claim(false), ticks++ % TICKS_PER_GREETING == 0 || newcomer);
         if (leaving && (!holds || !election.hasSuccessor())) {
             handedOver.complete(true);
         }
@@ -268,27 +267,22 @@ public final class VirtualIp implements AutoCloseable {
         callHook();
     }
 
-    /** Tells the hook the state at the time when it runs. So calls do not pile up behind a slow one, and the last one is right. */
     private void callHook() {
-        FloatingIpHook program = hook;
-        if (program != null && hookIsDue.compareAndSet(false, true)) {
-            submit(hookThread, () -> {
-                hookIsDue.set(false);
-                boolean takes = holds;
-                try {
-                    program.run(takes ? "take" : "release");
-                    if (takes && !resting) {
-                        problem = Optional.empty();
-                    }
-                } catch (IOException e) {
-                    if (takes) {
-                        failed(e);
-                    } else {
-                        log.warn("{}", e.getMessage());
-                    }
-                }
-            });
+        if (hook != null) {
+            hook.call(holds);
         }
+    }
+
+    private void hookEnded(Optional<IOException> failure) {
+        if (failure.isPresent()) {
+            failed(failure.get());
+        } else if (!resting) {
+            problem = Optional.empty();
+        }
+    }
+
+    private Claim claim(boolean replaced) {
+        return election.claim(replaced, hook != null && hook.isTaking());
     }
 
     private synchronized void failed(IOException fault) {
@@ -334,7 +328,7 @@ public final class VirtualIp implements AutoCloseable {
     public void bequeath() {
         end(() -> {
             if (holds) {
-                Claim last = election.claim(true);
+                Claim last = claim(true);
                 tell(last, false);
                 try {
                     Files.writeString(bequest, last.encode(name));

@@ -92,7 +92,7 @@ class LiveBalancersTest {
 
         notes.put(C, unready());
         assertThat(after(60)).containsExactly(3);
-        assertThat(live.anyLive()).isFalse();
+        assertThat(live.fault().orElseThrow()).startsWith("no load balancer is ready");
     }
 
     @Test
@@ -138,6 +138,28 @@ class LiveBalancersTest {
         notes.put(next, unready());
         assertThat(after(1)).containsExactly(1, 3);
         assertThat(after(9)).containsExactly(1);
+    }
+
+    @Test
+    void oneThatHandsOutNothingItselfStopsWaitingForANameServerThatIsLongGone() {
+        live.heard(B, unready().withStopWait(11_000), now);
+        live.heard(A, unready(), now + LiveBalancers.REPLACEMENT_NANOS);
+        assertThat(live.stopWaitMillis()).isEqualTo(11_000);
+
+        live.heard(A, unready(), now + LiveBalancers.REPLACEMENT_NANOS + 1);
+        assertThat(live.stopWaitMillis()).isZero();
+    }
+
+    @Test
+    void aPrivateAddressIsAFaultOnlyAmongPublicOnesOfItsFamily() {
+        notes.put(A, new DnsNote(List.of(ip("10.0.0.1"), ip("2001:db8::1")), 1, false, Duty.NONE, 0, Map.of()));
+        after(1);
+        assertThat(live.fault().orElseThrow()).contains("private address 10.0.0.1");
+
+        notes.put(B, unready());
+        notes.put(C, unready());
+        after(1);
+        assertThat(live.fault()).isEmpty();
     }
 
     @Test

@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.scrimplb.app.config.DnsConfig;
+import io.scrimplb.app.config.DnsConfig.FixedRecord;
 import io.scrimplb.app.config.DnsConfig.Policy;
+import io.scrimplb.app.config.DnsConfig.RecordType;
 import io.scrimplb.seed.IpLiteral;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -20,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,8 +55,11 @@ class ResponderTest {
 
     static Responder responder(Policy policy, int perAnswer, int limit, Map<InetAddress, Integer> addresses) {
         List<String> names = List.of("www.deep.lb.test", "*.apps.lb.test", "one.fixed.apps.lb.test");
+        List<FixedRecord> records = List.of(
+                new FixedRecord("_acme-challenge.blog.apps.lb.test", RecordType.CNAME, "acme.example.org"),
+                new FixedRecord("key.mail.lb.test", RecordType.TXT, "k".repeat(400)));
         Zone zone = new Zone(
-                new DnsConfig.Server(CLIENT, "lb.test", names, List.of(), policy, perAnswer, limit),
+                new DnsConfig.Server(CLIENT, "lb.test", names, records, List.of(), policy, perAnswer, limit),
                 Duration.ofSeconds(10),
                 List.of(ip("192.0.2.53")),
                 new SplittableRandom(1));
@@ -92,6 +98,12 @@ class ResponderTest {
         "a.apps.lb.test, MX, NOERROR, 0",
         "apps.lb.test, A, NOERROR, 0",
         "two.fixed.apps.lb.test, A, NXDOMAIN, 0",
+        "_acme-challenge.blog.apps.lb.test, TXT, NOERROR, 1",
+        "_acme-challenge.blog.apps.lb.test, A, NOERROR, 1",
+        "blog.apps.lb.test, A, NOERROR, 2",
+        "key.mail.lb.test, A, NOERROR, 0",
+        "mail.lb.test, TXT, NOERROR, 0",
+        "x.mail.lb.test, TXT, NXDOMAIN, 0",
         "other.lb.test, SOA, NXDOMAIN, 0"
     })
     void answersWithAuthorityForTheZone(String name, String type, String code, int records) throws IOException {
@@ -164,6 +176,53 @@ class ResponderTest {
     }
 
     @Test
+    void aLongRecordNeedsTcpWhateverRoomTheQueryClaims() throws IOException {
+        Message query = query("key.mail.lb.test", Type.TXT);
+        query.addRecord(new OPTRecord(4_096, 0, 0), Section.ADDITIONAL);
+
+        assertThat(ask(responder, query).getHeader().getFlag(Flags.TC)).isTrue();
+        assertThat(ask(responder, query).numBytes()).isEqualTo(query.toWire().length);
+        assertThat(responder.tcp(query.toWire())).hasSizeGreaterThan(400);
+    }
+
+    @Test
+    void otherServicesGetNoErrorThatTheyCouldAnswerButOldResolversGetAnswers() {
+        InetSocketAddress service = new InetSocketAddress(CLIENT.getAddress(), 123);
+
+        assertThat(responder.udp(new byte[48], service, 0)).isNull();
+        assertThat(responder.udp(new byte[48], CLIENT, 0)).isNotNull();
+        assertThat(responder.udp(query("lb.test", Type.A).toWire(), service, 0)).isNotNull();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0.0.0.0, , , 10.0.0.1",
+        "0.0.0.0, , 192.0.2.1, 192.0.2.1",
+        "0.0.0.0, 192.0.2.53, 192.0.2.1, 192.0.2.53",
+        "192.0.2.53, 192.0.2.53, 192.0.2.1, 192.0.2.53",
+        "192.0.2.7, 192.0.2.53, , 192.0.2.7",
+        "10.0.0.1, , 192.0.2.1, 192.0.2.1"
+    })
+    void theDefaultNameServerIsAtAnAddressThatAnswers(
+            String listening, @Nullable String virtual, @Nullable String published, String expected) {
+        assertThat(DnsService.serverAddresses(ip(listening), listOf(virtual), listOf(published), ip("10.0.0.1")))
+                .containsExactly(ip(expected));
+    }
+
+    private static List<InetAddress> listOf(@Nullable String address) {
+        return address == null ? List.of() : List.of(ip(address));
+    }
+
+    @Test
+    void resolversSoonForgetTheDefaultNameServerBecauseThereMayBeOthers() throws IOException {
+        for (Message query : List.of(query("lb.test", Type.NS), query("ns.lb.test", Type.A))) {
+            assertThat(ask(responder, query).getSection(Section.ANSWER))
+                    .extracting(Record::getTTL)
+                    .containsExactly(10L);
+        }
+    }
+
+    @Test
     void aFloodInTheNameOfOneNetworkGetsFewerBytesThanItSendsAndOthersAreServed() throws IOException {
         Responder limited = responder(Policy.ROUND_ROBIN, 4, 10, THREE);
         int answers = 0;
@@ -192,7 +251,7 @@ class ResponderTest {
     @ParameterizedTest
     @CsvSource({
         "no question, 0001 0000 0000 0000 0000 0000, FORMERR",
-        "65535 questions, 0001 0000 ffff 0000 0000 0000 00 0001 0001, FORMERR",
+        "65535 questions, 0001 0000 ffff 0000 0000 0000 00 0001 0001, silence",
         "a name that points to itself, 0001 0000 0001 0000 0000 0000 c00c 0001 0001, FORMERR",
         "a loop through a label, 0001 0000 0001 0000 0000 0000 0161 c00c 0001 0001, FORMERR",
         "a name in the header, 0161 0000 0001 0000 0000 0000 c000 0001 0001, FORMERR",
@@ -202,6 +261,7 @@ class ResponderTest {
         "an option beyond the end, 0001 0000 0001 0000 0000 0001 00 0001 0001 0000291000000000000004 0008ffff, FORMERR",
         "an update, 0001 2800 0001 0000 0000 0000 00 0006 0001, NOTIMP",
         "version.bind, 0001 0000 0001 0000 0000 0000 0776657273696f6e0462696e6400 0010 0003, REFUSED",
+        "the text of chargen, 2021 2223 2425 2627 2829 2a2b 2c2d, silence",
         "a response, 0001 8000 0001 0000 0000 0000 00 0001 0001, silence",
         "half a header, 0001 0000 0001, silence"
     })

@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.bootstrap.ServerBootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -21,6 +27,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -43,6 +50,9 @@ class TcpQueriesTest {
 
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final List<Socket> sockets = new ArrayList<>();
+    /** The most that was read from a connection in one turn of the event loop. */
+    private final AtomicInteger mostBytes = new AtomicInteger();
+
     private int port;
 
     @AfterEach
@@ -56,15 +66,40 @@ class TcpQueriesTest {
     private void serve(Duration idle) {
         Responder responder =
                 ResponderTest.responder(DnsConfig.Policy.ROUND_ROBIN, 1, 0, Map.of(ResponderTest.ip("192.0.2.1"), 1));
+        TcpQueries queries = new TcpQueries(responder, idle);
         port = ((InetSocketAddress) new ServerBootstrap()
                         .group(loop)
+                        // Else the kernel takes megabytes before the server notices a client that does not read.
+                        .childOption(ChannelOption.SO_SNDBUF, 16 << 10)
                         .channel(NioServerSocketChannel.class)
-                        .childHandler(new TcpQueries(responder, idle))
+                        .childHandler(new ChannelInitializer<Channel>() {
+                            @Override
+                            protected void initChannel(Channel channel) {
+                                channel.pipeline().addLast(new Turns(), queries);
+                            }
+                        })
                         .bind(InetAddress.getLoopbackAddress(), 0)
                         .syncUninterruptibly()
                         .channel()
                         .localAddress())
                 .getPort();
+    }
+
+    private final class Turns extends ChannelInboundHandlerAdapter {
+        private int bytes;
+
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            bytes += ((ByteBuf) message).readableBytes();
+            mostBytes.accumulateAndGet(bytes, Math::max);
+            context.fireChannelRead(message);
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext context) {
+            bytes = 0;
+            context.fireChannelReadComplete();
+        }
     }
 
     private Socket connect(int network) throws IOException {
@@ -104,6 +139,27 @@ class TcpQueriesTest {
     }
 
     @Test
+    void pipelinedQueriesAreAnsweredAFewAtATimeSoThatOtherSocketsGetTheirTurn() throws IOException {
+        serve(LONG);
+        Socket socket = connect(0);
+        socket.getOutputStream().write(frames(100));
+        DataInputStream in = new DataInputStream(socket.getInputStream());
+        for (int i = 0; i < 100; i++) {
+            in.skipNBytes(in.readUnsignedShort());
+        }
+
+        assertThat(mostBytes).hasValueBetween(1, TcpQueries.BYTES_PER_TURN);
+    }
+
+    private static byte[] frames(int count) {
+        ByteBuffer many = ByteBuffer.allocate(count * FRAME.length);
+        while (many.hasRemaining()) {
+            many.put(FRAME);
+        }
+        return many.array();
+    }
+
+    @Test
     void aQueryThatStaysIncompleteIsClosed() throws IOException {
         serve(Duration.ofMillis(100));
         Socket socket = connect(0);
@@ -125,14 +181,11 @@ class TcpQueriesTest {
     void aClientThatAsksAndNeverReadsIsClosed() throws IOException {
         serve(LONG);
         Socket socket = connect(0);
-        ByteBuffer many = ByteBuffer.allocate(1_000 * FRAME.length);
-        while (many.hasRemaining()) {
-            many.put(FRAME);
-        }
+        byte[] many = frames(1_000);
 
         assertThatThrownBy(() -> {
                     while (true) {
-                        socket.getOutputStream().write(many.array());
+                        socket.getOutputStream().write(many);
                     }
                 })
                 .isInstanceOf(SocketException.class);

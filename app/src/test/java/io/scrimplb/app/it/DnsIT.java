@@ -23,6 +23,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -32,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 class DnsIT {
     private static final String ZONE = "lb.example.com";
-    private static final String SECRET = "c2NyaW1wLXRlc3Qta2V5LW9mLXRoaXJ0eS10d28tYnl0ZXM=";
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
     @RegisterExtension
@@ -48,7 +49,11 @@ class DnsIT {
         int port = Ports.any();
         Dig dig = new Dig(port);
         LoadBalancer server = start("server", """
-            "dns": {"zone": "%s", "address": "127.0.0.1:%d", "ttl": "1s", "hand-out": false, "rate-limit": 0}
+            "dns": {"zone": "%s", "address": "127.0.0.1:%d", "ttl": "1s", "hand-out": false, "rate-limit": 0,
+                    "records": [{"name": "%1$s", "type": "CAA", "value": "0 issue \\"letsencrypt.org\\""},
+                                {"name": "%1$s", "type": "MX", "value": "10 mail.example.com."},
+                                {"name": "%1$s", "type": "TXT", "value": "v=spf1 mx -all"},
+                                {"name": "_acme-challenge.%1$s", "type": "CNAME", "value": "acme.example.com"}]}
             """.formatted(ZONE, port));
         LoadBalancer plain = start("plain", "");
         LoadBalancer second = start("second", "\"dns\": {\"public-addresses\": [\"192.0.2.2\", \"2001:db8::2\"]}");
@@ -58,6 +63,8 @@ class DnsIT {
         assertThat(dig.ask(ZONE)).contains("status: NOERROR", "flags: qr aa rd;", "udp: 1232", ZONE + ". 1 IN A ");
         assertThat(dig.ask(ZONE, "NS")).contains("IN NS ns." + ZONE);
         assertThat(dig.ask("nothing." + ZONE)).contains("status: NXDOMAIN", "IN SOA ns." + ZONE);
+        assertThat(dig.ask("+short", ZONE, "CAA", ZONE, "MX", ZONE, "TXT", "_acme-challenge." + ZONE, "TXT"))
+                .isEqualTo("0 issue \"letsencrypt.org\" 10 mail.example.com. \"v=spf1 mx -all\" acme.example.com.");
         assertThat(dig.ask("example.org")).contains("status: REFUSED");
         assertThat(dig.ask("+edns=1", "+noednsneg", ZONE)).contains("status: BADVERS");
         sendRubbish(port);
@@ -82,13 +89,18 @@ class DnsIT {
         int port = Ports.any();
         Dig dig = new Dig(port);
         Path calls = directory.resolve("calls");
-        LoadBalancer leaving = start("leaving", virtualIp("leaving", calls));
+        int ownPort = Ports.any();
+        LoadBalancer leaving = start("leaving", virtualIp("leaving", calls) + """
+            , "dns": {"zone": "%s", "address": "127.0.0.1:%d", "max-stop-wait": "0s"}
+            """.formatted(ZONE, ownPort));
         Waiting.until("taken", () -> Files.readString(calls).contains("leaving take 192.0.2.100"));
         start("staying", virtualIp("staying", calls) + """
             , "dns": {"zone": "%s", "address": "127.0.0.1:%d", "ttl": "1h", "max-stop-wait": "10m",
                       "public-addresses": "192.0.2.1"}
             """.formatted(ZONE, port));
         dig.await(ZONE, "127.0.0.1", "192.0.2.1");
+        // Shows that it has heard how long the other one wants it to wait.
+        new Dig(ownPort).await(ZONE, "127.0.0.1", "192.0.2.1");
         int listener = leaving.listeners().values().iterator().next().getPort();
 
         CompletableFuture<Boolean> drained = new CompletableFuture<>();
@@ -110,21 +122,19 @@ class DnsIT {
     }
 
     @Test
-    void recordsAtKnotFollowTheLoadBalancersAndAWrongKeyIsAProblem() throws Exception {
-        int port = Ports.any();
-        Dig dig = new Dig(port);
-        startKnot(port);
-        dig.await(ZONE, "192.0.2.99");
+    void recordsAtKnotFollowTheLoadBalancersAndAWrongKeyOrNameIsAProblem() throws Exception {
+        Knot knot = new Knot("127.0.0.1", Ports.any());
+        Dig dig = knot.start(rig, List.of(), directory);
+        String sound = knot.update(Knot.SECRET);
 
-        LoadBalancer wrong = start("wrong", update(port, "d3Jvbmc=", "\"public-addresses\": \"192.0.2.3\""));
-        Waiting.until(
-                "a problem",
-                () -> admin(wrong).status().path("problems").toString().contains("BADSIG; check the key"));
+        // One after the other, because only the oldest one without a problem writes.
+        LoadBalancer wrong = start("wrong", update(ZONE, knot.update("d3Jvbmc="), "\"192.0.2.3\""));
+        awaitProblem(wrong, "BADSIG; check the key");
         assertThat(admin(wrong).status().toString()).doesNotContain("d3Jvbmc=");
+        awaitProblem(start("alias", update("alias.example.com", sound, "\"192.0.2.3\"")), "has a CNAME or NS record");
 
-        LoadBalancer first = start("first", update(port, SECRET, "\"public-addresses\": \"192.0.2.1\""));
-        dig.await(ZONE, "192.0.2.1", "192.0.2.3");
-        start("second", update(port, SECRET, "\"public-addresses\": [\"192.0.2.2\", \"2001:db8::2\"]"));
+        LoadBalancer first = start("first", update(ZONE, sound, "\"192.0.2.1\""));
+        start("second", update(ZONE, sound, "[\"192.0.2.2\", \"2001:db8::2\"]"));
         dig.await(ZONE, "192.0.2.1", "192.0.2.2", "192.0.2.3");
         Waiting.until("IPv6", () -> dig.addresses(ZONE, "AAAA").equals(Set.of("2001:db8::2")));
 
@@ -138,9 +148,7 @@ class DnsIT {
         Path calls = directory.resolve("calls");
         LoadBalancer broken =
                 start("broken", "\"virtual-ip\": {\"address\": \"192.0.2.100\", \"hook\": \"/bin/false\"}");
-        Waiting.until(
-                "a problem",
-                () -> admin(broken).status().path("problems").toString().contains("192.0.2.100 cannot be taken"));
+        awaitProblem(broken, "192.0.2.100 cannot be taken");
 
         start("sound", virtualIp("sound", calls));
 
@@ -158,6 +166,21 @@ class DnsIT {
         }
     }
 
+    @Test
+    void aMissingHookEndsTheStart() {
+        assertThatThrownBy(() -> start("late", "\"virtual-ip\": {\"address\": \"192.0.2.100\", \"hook\": \"/none\"}"))
+                .isInstanceOf(StartException.class)
+                .hasMessageContaining("virtual-ip: the hook /none is missing");
+    }
+
+    @Test
+    void theJarLeavesTheLookUpOfNamesToTheJdk() throws Exception {
+        try (ZipFile jar = new ZipFile(Rig.jar().toFile())) {
+            assertThat(jar.stream().map(ZipEntry::getName))
+                    .noneMatch(name -> name.matches("META-INF/services/(java|sun)\\.net\\.spi\\..*"));
+        }
+    }
+
     private String virtualIp(String name, Path calls) throws Exception {
         Path hook = Files.writeString(
                 directory.resolve(name + ".sh"), "#!/bin/sh\necho " + name + " \"$@\" >> " + calls + "\n");
@@ -165,44 +188,13 @@ class DnsIT {
         return "\"virtual-ip\": {\"address\": \"192.0.2.100\", \"hook\": \"" + hook + "\"}";
     }
 
-    private static String update(int port, String secret, String more) {
-        return """
-            "dns": {"zone": "%s", %s, "update": {"provider": "rfc2136", "zone": "example.com",
-                    "server": "127.0.0.1:%d", "key-name": "scrimp", "key-secret": "%s"}}
-            """.formatted(ZONE, more, port, secret);
+    private static String update(String name, String update, String addresses) {
+        return "\"dns\": {\"zone\": \"%s\", \"public-addresses\": %s, %s}".formatted(name, addresses, update);
     }
 
-    private void startKnot(int port) throws Exception {
-        Files.writeString(directory.resolve("example.com.zone"), """
-            @ 60 SOA ns hostmaster 1 60 60 60 60
-            @ 60 NS ns
-            ns 60 A 127.0.0.1
-            lb 60 A 192.0.2.99
-            lb 60 TXT kept
-            """);
-        Path config = Files.writeString(directory.resolve("knot.conf"), """
-            server:
-              rundir: %1$s
-              listen: 127.0.0.1@%2$d
-              udp-workers: 1
-              tcp-workers: 1
-              background-workers: 1
-            database:
-              storage: %1$s
-            key:
-              - id: scrimp
-                algorithm: hmac-sha256
-                secret: %3$s
-            acl:
-              - id: scrimp
-                key: scrimp
-                action: update
-            zone:
-              - domain: example.com
-                storage: %1$s
-                acl: scrimp
-            """.formatted(directory, port, SECRET));
-        rig.installed("knotd", "knot", directory, Map.of(), "-c", config.toString());
+    private static void awaitProblem(LoadBalancer balancer, String text) {
+        Waiting.until(
+                text, () -> admin(balancer).status().path("problems").toString().contains(text));
     }
 
     private static void sendRubbish(int port) throws Exception {

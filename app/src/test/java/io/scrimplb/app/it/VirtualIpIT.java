@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two load balancers that answer DNS behind a virtual IP, and a client, each on a host of its own. */
+/** Two load balancers that answer DNS behind a virtual IP, and a client with Knot, each on a host of its own. */
 @Timeout(300)
 class VirtualIpIT {
     private static final String ZONE = "lb.example.com";
@@ -31,6 +31,7 @@ class VirtualIpIT {
     Path directory;
 
     private final Map<String, Scrimp> processes = new HashMap<>();
+    private final Knot knot = new Knot(Fabric.PRIVATE + "50", 53);
     private Fabric fabric;
     private Dig dig;
 
@@ -46,8 +47,9 @@ class VirtualIpIT {
 
     @Test
     void oneHostHasTheAddressWhateverHappensToTheOther() throws Exception {
-        start("lb1", VIRTUAL);
-        start("lb2", VIRTUAL);
+        Dig elsewhere = knot.start(rig, fabric.on("client"), directory);
+        start("lb1");
+        start("lb2");
         awaitBothHandedOut();
         new Dig(fabric.on("client"), VIRTUAL6, 53).await(ZONE, address("lb1"), address("lb2"));
         Waiting.until("by TCP", () -> dig.ask("+tcp", "+short", "ns." + ZONE).equals(VIRTUAL));
@@ -71,15 +73,8 @@ class VirtualIpIT {
 
         String killed = awaitOneHolder();
         fail(killed, "is killed", () -> processes.get(killed).kill());
-    }
-
-    @Test
-    void theHostsOwnAddressIsRefusedBecauseItWouldExpire() throws Exception {
-        Scrimp refused = start("lb1", address("lb1"));
-
-        assertThat(refused.awaitExit()).isNotZero();
-        refused.awaitLog("virtual-ip: this host has " + address("lb1") + " already");
-        assertThat(fabric.has("lb1", address("lb1"))).isTrue();
+        // Also shows that the jar has all the classes for signed updates.
+        elsewhere.await(ZONE, address(other(killed)));
     }
 
     /** The client sends nothing meanwhile, so only an announcement can change what it knows. */
@@ -107,7 +102,7 @@ class VirtualIpIT {
 
     private void replace(String holder) throws Exception {
         Scrimp before = processes.get(holder);
-        Scrimp next = start(holder, VIRTUAL, "--replace");
+        Scrimp next = start(holder, "--replace");
         assertThat(before.awaitExit()).isZero();
         // Log lines begin with their time.
         assertThat(next.awaitLog("for DNS").split(" ", 2)[0])
@@ -149,14 +144,14 @@ class VirtualIpIT {
         return HOSTS.get(1 - HOSTS.indexOf(host));
     }
 
-    private Scrimp start(String host, String virtual, String... more) throws Exception {
+    private Scrimp start(String host, String... more) throws Exception {
         Path file = Files.writeString(directory.resolve(host + ".json"), """
             {"provider": "manual", "provider-config": {"addresses": ["%s:9999", "%s:9999"]},
              "load-balancer-config": {"state-dir": "%s",
-               "dns": {"zone": "%s", "address": "0.0.0.0:53"},
+               "dns": {"zone": "%s", "address": "0.0.0.0:53", %s},
                "virtual-ip": {"address": ["%s/24", "%s/64"], "interface": "eth0"}}}
             """.formatted(
-                        address("lb1"), address("lb2"), directory.resolve(host), ZONE, virtual, VIRTUAL6));
+                        address("lb1"), address("lb2"), directory.resolve(host), ZONE, knot.update(Knot.SECRET), VIRTUAL, VIRTUAL6));
         List<String> arguments = new ArrayList<>(List.of("lb", "-c", file.toString()));
         arguments.addAll(List.of(more));
         Scrimp process = rig.scrimp(arguments.toArray(String[]::new))

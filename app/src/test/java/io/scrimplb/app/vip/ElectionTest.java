@@ -9,6 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Load balancers on a simulated network, with a clock that moves by ticks. */
 class ElectionTest {
@@ -22,6 +24,7 @@ class ElectionTest {
         final Election election;
         boolean fit = true;
         boolean runs = true;
+        boolean taking;
         int side;
 
         Balancer(String id, int priority) {
@@ -32,7 +35,7 @@ class ElectionTest {
 
         void tell(boolean replaced) {
             Claim claim =
-                    Claim.decode(election.claim(replaced).encode("x"), "x").orElseThrow();
+                    Claim.decode(election.claim(replaced, taking).encode("x"), "x").orElseThrow();
             all.stream()
                     .filter(other -> other != this && other.runs && other.side == side)
                     .forEach(other -> other.election.heard(member, claim, now));
@@ -54,7 +57,7 @@ class ElectionTest {
             }
         }
         return all.stream()
-                .filter(each -> each.runs && each.election.claim(false).holds())
+                .filter(each -> each.runs && each.election.claim(false, false).holds())
                 .map(each -> each.member.id())
                 .toList();
     }
@@ -111,6 +114,23 @@ class ElectionTest {
         assertThat(after(0.25)).containsExactly("b");
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theHolderTakesTheAddressAgainWhenTheSlowHookOfTheOneBeforeHasEnded(boolean killed) {
+        Balancer before = new Balancer("a", 200);
+        before.taking = true;
+        new Balancer("b", 100);
+        after(5);
+        before.fit = false;
+        before.runs = !killed;
+        assertThat(after(20)).containsExactly("b");
+
+        announced = "a";
+        before.taking = false;
+        after(killed ? 12 : 0.25);
+        assertThat(announced).isEqualTo("b");
+    }
+
     @Test
     void afterAPartitionTheLaterHolderKeepsIt() {
         Balancer first = new Balancer("a", 200);
@@ -136,7 +156,7 @@ class ElectionTest {
         assertThat(after(10)).isEmpty();
 
         Balancer next = new Balancer("a2", 100);
-        next.election.inherit(old.election.claim(true).term(), now);
+        next.election.inherit(old.election.claim(true, false).term(), now);
         assertThat(after(30)).containsExactly("a2");
 
         next.tell(true);
@@ -168,7 +188,7 @@ class ElectionTest {
 
     @Test
     void claimsForOtherAddressesAreIgnored() {
-        assertThat(Claim.decode(new Claim(1, true, true, 1, false).encode("192.0.2.1"), "192.0.2.2"))
+        assertThat(Claim.decode(new Claim(1, true, true, 1, false, false).encode("192.0.2.1"), "192.0.2.2"))
                 .isEmpty();
     }
 }

@@ -101,7 +101,7 @@ public final class HostAddresses {
                 throw new AddressException("resolver interface:" + name + ": there is no such interface; use one of "
                         + String.join(", ", names()));
             }
-            List<InetAddress> addresses = addressesOf(found);
+            List<InetAddress> addresses = addressesOf(found, deprecatedIpv6());
             return first(addresses, address -> address instanceof Inet4Address)
                     .or(() -> bestIpv6(addresses))
                     .or(() -> first(addresses, address -> !address.isLinkLocalAddress()))
@@ -132,16 +132,26 @@ public final class HostAddresses {
      */
     public static List<InetAddress> all() {
         Map<String, List<InetAddress>> byInterface = new LinkedHashMap<>();
+        Set<String> deprecated = deprecatedIpv6();
         try {
             for (NetworkInterface each : Collections.list(NetworkInterface.getNetworkInterfaces())) {
-                if (each.isUp()) {
-                    byInterface.put(each.getName(), addressesOf(each));
+                if (isUp(each)) {
+                    byInterface.put(each.getName(), addressesOf(each, deprecated));
                 }
             }
         } catch (SocketException e) {
             // Callers handle an empty list.
         }
         return virtualLast(byInterface);
+    }
+
+    private static boolean isUp(NetworkInterface networkInterface) {
+        try {
+            return networkInterface.isUp();
+        } catch (SocketException e) {
+            // That of a container which has just ended must not hide the others.
+            return false;
+        }
     }
 
     static List<InetAddress> virtualLast(Map<String, List<InetAddress>> byInterface) {
@@ -177,12 +187,12 @@ public final class HostAddresses {
                 && !address.isMulticastAddress();
     }
 
-    private static List<InetAddress> addressesOf(NetworkInterface networkInterface) {
+    private static List<InetAddress> addressesOf(NetworkInterface networkInterface, Set<String> deprecated) {
         List<InetAddress> listed = networkInterface
                 .inetAddresses()
                 .map(HostAddresses::withoutScope)
                 .toList();
-        return ownFirst(listed, deprecatedIpv6());
+        return ownFirst(listed, deprecated);
     }
 
     /**

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The domain records of DigitalOcean's API v2. It changes one record at a time, so new ones are added before old ones go. */
+/**
+ * The domain records of DigitalOcean's API v2, as in github.com/digitalocean/openapi, {@code specification/resources/domains}. It changes
+ * one record at a time, so new ones are added before old ones go.
+ */
 record DigitalOceanStore(JsonApi api) implements RecordStore {
     @Override
     public long minTtlSeconds() {

@@ -8,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** The RRSets of zones in Hetzner's Cloud API. A change starts an action, which ends later. */
+/**
+ * The RRSets of zones in Hetzner's Cloud API, as in docs.hetzner.cloud/reference/cloud, "Zone RRSets" and "Zone RRSet Actions". Not the
+ * older API at dns.hetzner.com. A change starts an action, which ends later.
+ */
 record HetznerStore(JsonApi api) implements RecordStore {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
     private static final int MAX_POLLS = 60;

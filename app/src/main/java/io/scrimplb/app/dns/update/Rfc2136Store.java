@@ -40,6 +40,11 @@ final class Rfc2136Store implements RecordStore {
         Name name = absolute(wanted.name());
         int type = Type.value(wanted.type());
         Update update = new Update(absolute(wanted.zone()));
+        // Otherwise the server would report success, and clients would never see the addresses (RFC 2136, 3.4.2.2 and 7.18).
+        update.absent(name, Type.CNAME);
+        if (!wanted.name().equals(wanted.zone())) {
+            update.absent(name, Type.NS);
+        }
         update.delete(name, type);
         for (InetAddress address : wanted.addresses()) {
             update.add(Record.newRecord(name, type, DClass.IN, wanted.ttlSeconds(), address.getAddress()));
@@ -48,6 +53,10 @@ final class Rfc2136Store implements RecordStore {
         update.addRecord(signed, Section.ADDITIONAL);
         byte[] wire = exchange(update.toWire());
         Message response = new Message(wire);
+        if (response.getRcode() == Rcode.YXRRSET) {
+            throw new IOException(
+                    config.server() + " has a CNAME or NS record for the name, which hides addresses; remove it");
+        }
         if (response.getRcode() != Rcode.NOERROR) {
             TSIGRecord signature = response.getTSIG();
             boolean badKey = signature != null && signature.getError() != Rcode.NOERROR;

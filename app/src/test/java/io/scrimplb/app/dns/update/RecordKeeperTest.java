@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.config.DnsConfig;
+import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.seed.IpLiteral;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
+/** The answers of the providers are written by hand, after the descriptions that their stores name. */
 @Timeout(60)
 class RecordKeeperTest {
     private static final String TOKEN = "very-secret";
@@ -140,6 +142,13 @@ class RecordKeeperTest {
         assertThat(refused.problem().orElseThrow().message()).endsWith("got status 401: bad Bearer ***");
         assertThat(astray.problem().orElseThrow().message()).contains("check the url");
         assertThat(changes).isEmpty();
+        URI url = URI.create("https://a.test");
+        assertThat(List.of(
+                                new DnsConfig.DigitalOcean(url, TOKEN),
+                                new DnsConfig.Hetzner(url, TOKEN),
+                                new DnsConfig.Rfc2136(new HostPort("a.test", 53), "key", "hmac-sha256", TOKEN))
+                        .toString())
+                .doesNotContain(TOKEN);
     }
 
     @Test
