@@ -22,8 +22,9 @@ final class DnsRecordSchema {
 
     static final Key<String> NAME = Key.of("name", NetworkTypes.EXACT_DOMAIN, "Its full name, which is in the zone.")
             .mandatory();
-    private static final Key<RecordType> TYPE =
-            Key.of("type", ScalarTypes.choice("type", RecordType.class), "Its type.").mandatory();
+    private static final Key<RecordType> TYPE = Key.of(
+                    "type", ScalarTypes.choice("type", RecordType.class), "Its type.")
+            .mandatory();
     private static final Key<String> VALUE = Key.of(
                     "value",
                     ScalarTypes.TEXT,

@@ -195,7 +195,8 @@ final class DnsSchema {
         if (dns.has(UPDATE) && !dns.has(ADDRESS)) {
             Stream.of(NAMES, DnsRecordSchema.RECORDS, NAME_SERVERS)
                     .filter(key -> dns.is(key, list -> !list.isEmpty()))
-                    .forEach(key -> problems.add(dns, key, "has no effect without address; add these at your provider"));
+                    .forEach(
+                            key -> problems.add(dns, key, "has no effect without address; add these at your provider"));
         }
         dns.find(ZONE).ifPresent(zone -> {
             checkNames(dns, zone, problems);
@@ -231,7 +232,9 @@ final class DnsSchema {
                         problems.add(record, DnsRecordSchema.NAME, "must be a full name in the zone " + zone));
         Set<String> withAddresses = new HashSet<>(List.of(zone, "ns." + zone));
         dns.find(NAMES).ifPresent(withAddresses::addAll);
-        dns.find(NAME_SERVERS).orElse(List.of()).forEach(each -> each.find(SERVER_NAME).ifPresent(withAddresses::add));
+        dns.find(NAME_SERVERS)
+                .orElse(List.of())
+                .forEach(each -> each.find(SERVER_NAME).ifPresent(withAddresses::add));
         DnsRecordSchema.check(records, withAddresses, problems);
     }
 
@@ -271,7 +274,9 @@ final class DnsSchema {
                 address,
                 dns.need(ZONE),
                 dns.need(NAMES),
-                dns.need(DnsRecordSchema.RECORDS).stream().map(DnsRecordSchema::toConfig).toList(),
+                dns.need(DnsRecordSchema.RECORDS).stream()
+                        .map(DnsRecordSchema::toConfig)
+                        .toList(),
                 dns.need(NAME_SERVERS).stream()
                         .map(each -> new DnsConfig.NameServer(each.need(SERVER_NAME), each.need(SERVER_ADDRESSES)))
                         .toList(),

@@ -64,7 +64,8 @@ final class Zone {
     Zone(DnsConfig.Server config, Duration ttl, List<InetAddress> own, RandomGenerator random) {
         this.apex = name(config.zone());
         this.ttlSeconds = ttl.toSeconds();
-        // Resolvers prefer these records to the delegation. The default knows of one server only, so they must not keep it for long.
+        // Resolvers prefer these records to the delegation. The default knows of one server only, so they must not keep
+        // it for long.
         this.serverTtlSeconds = config.nameServers().isEmpty() ? ttlSeconds : SERVER_TTL_SECONDS;
         this.ipv4 = new AddressPool(config, random);
         this.ipv6 = new AddressPool(config, random);

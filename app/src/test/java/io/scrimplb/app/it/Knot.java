@@ -32,7 +32,8 @@ record Knot(String address, int port) {
             lb 60 TXT kept
             alias 60 CNAME lb
             """);
-        Path config = Files.writeString(directory.resolve("knot.conf"), """
+        Path config =
+                Files.writeString(directory.resolve("knot.conf"), """
             server:
               rundir: %1$s
               listen: %2$s@%4$d

@@ -151,7 +151,13 @@ class VirtualIpIT {
                "dns": {"zone": "%s", "address": "0.0.0.0:53", %s},
                "virtual-ip": {"address": ["%s/24", "%s/64"], "interface": "eth0"}}}
             """.formatted(
-                        address("lb1"), address("lb2"), directory.resolve(host), ZONE, knot.update(Knot.SECRET), VIRTUAL, VIRTUAL6));
+                        address("lb1"),
+                        address("lb2"),
+                        directory.resolve(host),
+                        ZONE,
+                        knot.update(Knot.SECRET),
+                        VIRTUAL,
+                        VIRTUAL6));
         List<String> arguments = new ArrayList<>(List.of("lb", "-c", file.toString()));
         arguments.addAll(List.of(more));
         Scrimp process = rig.scrimp(arguments.toArray(String[]::new))

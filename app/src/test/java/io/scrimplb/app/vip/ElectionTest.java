@@ -34,8 +34,8 @@ class ElectionTest {
         }
 
         void tell(boolean replaced) {
-            Claim claim =
-                    Claim.decode(election.claim(replaced, taking).encode("x"), "x").orElseThrow();
+            Claim claim = Claim.decode(election.claim(replaced, taking).encode("x"), "x")
+                    .orElseThrow();
             all.stream()
                     .filter(other -> other != this && other.runs && other.side == side)
                     .forEach(other -> other.election.heard(member, claim, now));

@@ -40,7 +40,8 @@ final class Rfc2136Store implements RecordStore {
         Name name = absolute(wanted.name());
         int type = Type.value(wanted.type());
         Update update = new Update(absolute(wanted.zone()));
-        // Otherwise the server would report success, and clients would never see the addresses (RFC 2136, 3.4.2.2 and 7.18).
+        // Otherwise the server would report success, and clients would never see the addresses (RFC 2136, 3.4.2.2 and
+        // 7.18).
         update.absent(name, Type.CNAME);
         if (!wanted.name().equals(wanted.zone())) {
             update.absent(name, Type.NS);
