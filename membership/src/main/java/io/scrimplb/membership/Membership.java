@@ -1,5 +1,6 @@
 package io.scrimplb.membership;
 
+import java.net.InetAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -57,6 +58,14 @@ public interface Membership extends Notes, AutoCloseable {
      * @throws IllegalStateException on a backend
      */
     void progress(String backendId, DrainProgress progress);
+
+    /**
+     * The address at which this member is connected with another one now, if the seed source names that address. It may differ from
+     * {@link Member#address}, for example on a host with IPv4 and IPv6. Other addresses prove less: a relay may be there.
+     */
+    default Optional<InetAddress> seedAddress(Member other) {
+        return Optional.empty();
+    }
 
     /** Empty in a cluster without a secret, where nobody can prove whose tunnel it is. */
     default Optional<TunnelPort> tunnels() {

@@ -1,5 +1,8 @@
 package io.scrimplb.app.federation;
 
+import io.scrimplb.membership.Member;
+import java.util.function.Function;
+import java.util.Optional;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
@@ -33,11 +36,15 @@ public final class ParentAddresses {
         present = Set.copyOf(before);
     }
 
-    /** Takes the present view of the parents' cluster. Call it regularly. */
-    public void see(ClusterView view, Instant now) {
+    /**
+     * Takes the present view of the parents' cluster. Call it regularly.
+     *
+     * @param seedAddress as {@link io.scrimplb.membership.Membership#seedAddress}. A parent most likely connects from there
+     */
+    public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
         Set<InetAddress> next = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .flatMap(member -> Stream.ofNullable(member.address().getAddress()))
+                .flatMap(member -> Stream.concat(Stream.ofNullable(member.address().getAddress()), seedAddress.apply(member).stream()))
                 .collect(Collectors.toSet());
         if (next.isEmpty()) {
             return;

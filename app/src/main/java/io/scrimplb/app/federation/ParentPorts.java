@@ -68,6 +68,10 @@ public final class ParentPorts {
         Slot(int port) {
             this.port = port;
         }
+
+        boolean isOpen(Instant now) {
+            return served != null && (goneSince == null || now.isBefore(goneSince.plus(LINGER)));
+        }
     }
 
     private final PortRange range;
@@ -106,15 +110,16 @@ public final class ParentPorts {
                 now);
         Set<String> upstreams =
                 spec.upstreams().stream().map(UpstreamSpec::name).collect(Collectors.toSet());
-        List<ListenerSpec> listeners = new ArrayList<>(spec.listeners());
+        List<ListenerSpec> listeners = new ArrayList<>();
         List<RouteSpec> routes = new ArrayList<>(spec.routes());
         slots.forEach((key, slot) -> {
             ServedApplication application = slot.served;
-            boolean open = slot.goneSince == null || now.isBefore(slot.goneSince.plus(LINGER));
-            if (application != null && open && upstreams.contains(key.application())) {
+            if (application != null && slot.isOpen(now) && upstreams.contains(key.application())) {
                 listen(application, key.version(), slot.port, listeners, routes);
             }
         });
+        // Of two listeners with the same address, the proxy opens the first.
+        listeners.addAll(spec.listeners());
         TlsSpec tls = spec.tls();
         if (tls.certificates().isEmpty()
                 && listeners.stream().anyMatch(one -> one instanceof HttpListenerSpec http && http.tls())) {
@@ -146,9 +151,8 @@ public final class ParentPorts {
         }
         listeners.add(new HttpListenerSpec(
                 name, at, protocol == ApplicationProtocol.HTTPS, OptionalInt.empty(), Optional.of(version)));
-        // The parent sends requests for all hosts that any child has under this name. A member with a join token must
-        // not get
-        // those of others by choosing their name.
+        // The parent sends requests for all hosts that any child has under this name.
+        // A member with a join token must not get those of others by choosing their name.
         Set<String> hosts = application.trusted()
                 ? Set.of(Claims.ANY_DOMAIN)
                 : application.routes().keySet();
@@ -160,7 +164,8 @@ public final class ParentPorts {
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
-        slots.values().removeIf(slot -> ofClients.contains(slot.port));
+        // An open port stays. Else a member could ask for it as its listen port, and get the requests of another application.
+        slots.values().removeIf(slot -> !slot.isOpen(now) && ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);
         taken.addAll(busy.keySet());

@@ -1,5 +1,6 @@
 package io.scrimplb.app.registry;
 
+import java.util.HashSet;
 import io.scrimplb.membership.Claims;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,10 +32,13 @@ final class ApplicationQuota {
     static final int NAMES_PER_LIMITED_MEMBER = 500;
 
     /**
-     * Applications of all members with join tokens, however large the heap is. As many again may be remembered. Half of
+     * Different applications of all members with join tokens, however large the heap is. As many again may be remembered. Half of
      * {@link ApplicationTable} is left to the others.
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
+
+    /** The same, counted for each member and version. The children in a tree offer the same applications many times. */
+    static final int MAX_LIMITED_OFFERS = 10_000;
 
     /** The heap for which the sizes below are meant: a quarter of a machine with 512 MB. */
     static final long HEAP = 128L << 20;
@@ -50,11 +54,14 @@ final class ApplicationQuota {
 
     private boolean freed;
 
-    /** @param rights what the member's join token allows */
-    private record Use(Claims rights, Size size) {}
+    /**
+     * @param rights what the member's join token allows
+     * @param applications their names
+     */
+    private record Use(Claims rights, Size size, Set<String> applications) {}
 
     /**
-     * @param applications counted once per member that offers them
+     * @param applications counted once per member that offers them, and at a child once per version
      * @param names hosts, counted once per application
      */
     record Size(int applications, int names) {
@@ -100,13 +107,13 @@ final class ApplicationQuota {
     ApplicationQuota(long heapBytes) {
         double factor = (double) heapBytes / HEAP;
         Size scaled = LIMITED.scaled(factor);
-        limited = new Size(Math.min(MAX_LIMITED_APPLICATIONS, scaled.applications), scaled.names);
+        limited = new Size(Math.min(MAX_LIMITED_OFFERS, scaled.applications), scaled.names);
         trusted = TRUSTED.scaled(factor);
     }
 
-    /** Limit for all members with join tokens together. */
+    /** Limit for all members with join tokens together, if each application has another name. */
     Size limited() {
-        return limited;
+        return new Size(Math.min(MAX_LIMITED_APPLICATIONS, limited.applications), limited.names);
     }
 
     /**
@@ -117,35 +124,61 @@ final class ApplicationQuota {
      */
     Fitting fit(String source, Claims rights, Map<String, Offer> offers, Function<String, @Nullable Offer> before) {
         boolean limited = !rights.unlimited();
-        Size old = release(source);
+        Use old = release(source);
         Size room = room(rights);
-        int applications = limited ? Math.min(APPLICATIONS_PER_LIMITED_MEMBER, room.applications) : room.applications;
         int names = limited ? Math.min(NAMES_PER_LIMITED_MEMBER, room.names) : room.names;
+        Predicate<String> roomInTable = limited ? roomInTable(rights) : name -> true;
         Map<String, Offer> fitting = new LinkedHashMap<>();
         List<String> refused = new ArrayList<>();
         List<String> order = new ArrayList<>(offers.keySet());
         order.sort(Comparator.comparing(name -> before.apply(name) == null));
-        int taken = 0;
+        int known = (int) order.stream().filter(name -> before.apply(name) != null).count();
+        Size taken = Size.NOTHING;
         boolean lacking = false;
         for (String name : order) {
-            if (fitting.size() == applications) {
+            boolean ownLimit = limited && fitting.size() == APPLICATIONS_PER_LIMITED_MEMBER;
+            if (ownLimit || taken.applications == room.applications || !roomInTable.test(name)) {
+                lacking |= !ownLimit;
                 refused.add(name);
                 continue;
             }
             Offer offer = Objects.requireNonNull(offers.get(name));
-            Offer cut = cut(offer, names - taken, before.apply(name));
-            lacking |= cut != offer;
-            taken += cut.routes().hosts().size();
+            // A further version must not push out an application that was accepted before.
+            int versions = room.applications - taken.applications - Math.max(0, known - fitting.size() - 1);
+            Offer fewer = cutVersions(offer, Math.max(1, versions), before.apply(name));
+            Offer cut = cut(fewer, names - taken.names, before.apply(name));
+            lacking |= fewer != offer || (cut != fewer && names == room.names);
+            taken = taken.plus(new Size(Math.max(1, cut.versions().size()), cut.routes().hosts().size()));
             fitting.put(name, cut);
         }
-        Size now = new Size(fitting.size(), taken);
-        used.put(source, new Use(rights, now));
-        freed |= now.isLessThan(old);
-        boolean common = applications == room.applications || names == room.names;
-        if (common && (lacking || !refused.isEmpty())) {
+        used.put(source, new Use(rights, taken, Set.copyOf(fitting.keySet())));
+        freed |= old != null && (taken.isLessThan(old.size) || !fitting.keySet().containsAll(old.applications));
+        if (lacking) {
             waiting.add(source);
         }
-        return new Fitting(fitting, refusal(refused, applications, limited && applications < room.applications));
+        return new Fitting(fitting, refusal(refused, limited && fitting.size() == APPLICATIONS_PER_LIMITED_MEMBER));
+    }
+
+    /** Tells whether an application stays within {@link #MAX_LIMITED_APPLICATIONS}, or half of it for these rights, and counts it. */
+    private Predicate<String> roomInTable(Claims rights) {
+        Set<String> all = applications(other -> !other.unlimited());
+        Set<String> own = applications(rights::equals);
+        return name -> {
+            boolean fits = own.contains(name)
+                    || (own.size() < MAX_LIMITED_APPLICATIONS / 2
+                            && (all.size() < MAX_LIMITED_APPLICATIONS || all.contains(name)));
+            if (fits) {
+                own.add(name);
+                all.add(name);
+            }
+            return fits;
+        };
+    }
+
+    private Set<String> applications(Predicate<Claims> whose) {
+        Set<String> names = new HashSet<>();
+        used.values().stream().filter(use -> whose.test(use.rights())).forEach(use -> names.addAll(use.applications()));
+        return names;
     }
 
     /** Room for a member. Members whose tokens allow the same leave half of the room to other tokens. */
@@ -162,6 +195,18 @@ final class ApplicationQuota {
                 .filter(use -> whose.test(use.rights()))
                 .map(Use::size)
                 .reduce(Size.NOTHING, Size::plus);
+    }
+
+    private static Offer cutVersions(Offer offer, int room, @Nullable Offer before) {
+        if (offer.versions().size() <= room) {
+            return offer;
+        }
+        return offer.withVersions(
+                offer.versions().stream()
+                        .sorted(Comparator.comparing(one -> before == null || !before.endpoints().contains(one.endpoint())))
+                        .limit(room)
+                        .toList(),
+                offer.source() + " offers more versions than there is room for; only " + room + " are used");
     }
 
     private static Offer cut(Offer offer, int room, @Nullable Offer before) {
@@ -182,24 +227,24 @@ final class ApplicationQuota {
                         + " and " + (hosts.size() - kept.size() - 1) + " more are left out");
     }
 
-    private static Optional<String> refusal(List<String> refused, int applications, boolean own) {
+    private static Optional<String> refusal(List<String> refused, boolean own) {
         if (refused.isEmpty()) {
             return Optional.empty();
         }
         return Optional.of("offers " + refused.size() + " applications more than "
-                + (own ? "the " + applications + " that a member with a join token may have" : "there is room for")
+                + (own ? "the " + APPLICATIONS_PER_LIMITED_MEMBER + " that a member with a join token may have" : "there is room for")
                 + "; left out: " + OfferValidator.listed(refused));
     }
 
     /** Frees the room of a member. */
     void remove(String source) {
-        freed |= Size.NOTHING.isLessThan(release(source));
+        Use released = release(source);
+        freed |= released != null && Size.NOTHING.isLessThan(released.size);
     }
 
-    private Size release(String source) {
+    private @Nullable Use release(String source) {
         waiting.remove(source);
-        Use released = used.remove(source);
-        return released == null ? Size.NOTHING : released.size();
+        return used.remove(source);
     }
 
     /** Sources to check again because room was freed. */

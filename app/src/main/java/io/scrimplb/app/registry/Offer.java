@@ -120,6 +120,14 @@ record Offer(
                 versions);
     }
 
+    /** The same offer of a child with only some of its versions. */
+    Offer withVersions(List<Version> kept, String refusal) {
+        List<String> all = new ArrayList<>(refusals);
+        all.add(refusal);
+        List<InetSocketAddress> at = kept.stream().map(Version::endpoint).toList();
+        return new Offer(source, protocol, usable, at, routes, rights, terms, List.copyOf(all), kept);
+    }
+
     Offer withRoutes(RouteSet equal) {
         return new Offer(source, protocol, usable, endpoints, equal, rights, terms, refusals, versions);
     }

@@ -25,7 +25,6 @@ import io.scrimplb.app.tunnel.OwnTunnels;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
@@ -137,7 +136,7 @@ public final class Backend implements RunningRole {
                     boolean elsewhere = !first.isLoopbackAddress() || provider.hasOtherHosts();
                     addressWatcher = AddressWatcher.start(
                             AdvertisedAddress.ofThisHost(first, search),
-                            () -> elsewhere || seesOtherHosts(joining.view()),
+                            () -> elsewhere || ClusterAddress.seesOtherHosts(joining.view()),
                             this::moved);
                 });
         metrics.membership(joining::stats);
@@ -228,18 +227,7 @@ public final class Backend implements RunningRole {
         if (leaving) {
             return;
         }
-        Claims claims = ClusterSetup.claims(loaded.config().cluster());
-        // The load balancers see a member with a join token at the source of its connection, unless the token names the
-        // address.
-        boolean believed = claims.unlimited() || claims.allowsAddress(address);
-        announce(announcement.move(believed ? address.getHostAddress() : null));
-    }
-
-    /** Whether there are load balancers on other hosts. If not, as on a laptop without a network, the address stays. */
-    private static boolean seesOtherHosts(ClusterView view) {
-        return view.members().stream()
-                .anyMatch(member -> member.role() == Role.LOAD_BALANCER
-                        && !member.address().getAddress().isLoopbackAddress());
+        announce(announcement.move(ClusterAddress.announced(loaded.config().cluster(), address)));
     }
 
     /** Applications in the configuration file need a restart; those in the directory are reloaded automatically. */

@@ -1,5 +1,7 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.app.config.ClusterConfig;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.ScrimpConfig;
@@ -63,7 +65,11 @@ record ClusterAddress(InetAddress bind, int port, @Nullable InetAddress advertis
      * configuration names the address, or if it does not belong to a network interface.
      */
     static Optional<Supplier<Optional<InetAddress>>> search(ScrimpConfig whole) {
-        ClusterConfig config = whole.cluster();
+        return search(whole.cluster(), whole.seedSource().resolver());
+    }
+
+    /** The same for any cluster. */
+    static Optional<Supplier<Optional<InetAddress>>> search(ClusterConfig config, String resolver) {
         InetAddress configured = config.bindAddress().orElse(null);
         if (config.advertiseAddress().isPresent() || (configured != null && !configured.isAnyLocalAddress())) {
             return Optional.empty();
@@ -71,7 +77,6 @@ record ClusterAddress(InetAddress bind, int port, @Nullable InetAddress advertis
         if (!config.secured()) {
             return Optional.of(() -> Optional.of(PrivateAddresses.firstPrivate()));
         }
-        String resolver = whole.seedSource().resolver();
         if (!OF_INTERFACES.contains(resolver) && !resolver.startsWith("interface:")) {
             return Optional.empty();
         }
@@ -82,6 +87,22 @@ record ClusterAddress(InetAddress bind, int port, @Nullable InetAddress advertis
                 return Optional.empty();
             }
         });
+    }
+
+    /**
+     * What a backend announces when its host has got this address. Null for none: the load balancers see a member with a join token at
+     * the source of its connection, unless the token names the address.
+     */
+    static @Nullable String announced(ClusterConfig config, InetAddress address) {
+        Claims claims = ClusterSetup.claims(config);
+        return claims.unlimited() || claims.allowsAddress(address) ? address.getHostAddress() : null;
+    }
+
+    /** Whether there are load balancers on other hosts. If not, as on a laptop without a network, a backend's address stays. */
+    static boolean seesOtherHosts(ClusterView view) {
+        return view.members().stream()
+                .anyMatch(member -> member.role() == Role.LOAD_BALANCER
+                        && !member.address().getAddress().isLoopbackAddress());
     }
 
     /**

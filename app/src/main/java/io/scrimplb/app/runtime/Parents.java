@@ -86,9 +86,13 @@ final class Parents implements AutoCloseable {
     private volatile @Nullable ParentPorts ports;
 
     private volatile ProxySpec inForce = ProxySpec.empty();
-    private volatile Served served = new Served(List.of(), Map.of());
+
+    /** Null before the first spec. To announce nothing then would take back what an earlier run has announced. */
+    private volatile @Nullable Served served;
+
     private volatile @Nullable SeedProvider seeds;
     private volatile @Nullable Membership membership;
+    private volatile @Nullable AddressWatcher addressWatcher;
 
     /** Guards the addresses. Not this, because a thread of the membership must not wait for the disk. */
     private final Object admission = new Object();
@@ -101,6 +105,9 @@ final class Parents implements AutoCloseable {
     private @Nullable Inputs announced;
     private Announcement current = Announcement.NONE;
     private boolean ended;
+
+    /** Where the parents reach this load balancer; null for its address in their cluster. */
+    private @Nullable String address;
 
     private record Served(List<ServedApplication> applications, Map<ParentPorts.Key, Integer> ports) {}
 
@@ -133,18 +140,36 @@ final class Parents implements AutoCloseable {
         ports = new ParentPorts(config.ports(), config.cluster().bindAddress().orElse(listenAddress), before.ports());
         synchronized (this) {
             saved = before;
+            address = config.cluster().advertiseAddress().map(InetAddress::getHostAddress).orElse(null);
         }
         synchronized (admission) {
             addresses = new ParentAddresses(before.parents());
             admit(before.parents());
         }
-        SeedProvider provider = new LocalhostSeeds(ClusterSetup.seedProvider(config.seedSource()));
+        LocalhostSeeds provider = new LocalhostSeeds(ClusterSetup.seedProvider(config.seedSource()));
         seeds = provider;
         ClusterAddress place =
                 ClusterAddress.of(config.cluster(), config.seedSource().resolver(), Role.BACKEND);
         Membership joined = ClusterSetup.join(config.cluster(), Role.BACKEND, place, provider, new Events());
         membership = joined;
+        followAddress(joined, provider);
         lookLater(own, joined);
+    }
+
+    private void followAddress(Membership parents, LocalhostSeeds provider) {
+        ClusterAddress.search(config.cluster(), config.seedSource().resolver()).ifPresent(search -> {
+            InetAddress first = parents.view().self().address().getAddress();
+            boolean elsewhere = !first.isLoopbackAddress() || provider.hasOtherHosts();
+            addressWatcher = AddressWatcher.start(
+                    AdvertisedAddress.ofThisHost(first, search),
+                    () -> elsewhere || ClusterAddress.seesOtherHosts(parents.view()),
+                    this::moved);
+        });
+    }
+
+    private synchronized void moved(InetAddress next) {
+        address = ClusterAddress.announced(config.cluster(), next);
+        announced = null;
     }
 
     /** Applies a spec with the ports for the parents. On the control thread. */
@@ -163,7 +188,8 @@ final class Parents implements AutoCloseable {
 
     /** Takes changes that leave the spec as it is, such as another path. On the control thread. */
     void follow() {
-        if (!registry.served().equals(served.applications())) {
+        Served before = served;
+        if (before != null && !registry.served().equals(before.applications())) {
             apply(inForce);
         }
     }
@@ -187,13 +213,14 @@ final class Parents implements AutoCloseable {
     }
 
     private synchronized void look(Member self, Membership parents) {
-        if (ended) {
+        Served now = served;
+        if (ended || now == null) {
             return;
         }
         // Before the announcement, so that its first request is let in.
         see(parents.view());
         Inputs inputs = new Inputs(
-                self, served, BranchAnnouncement.unfit(proxy.traffic().conditions()));
+                self, now, BranchAnnouncement.unfit(proxy.traffic().conditions()));
         save(new SavedBranch(admitted, inputs.served().ports()));
         if (inputs.equals(announced)) {
             return;
@@ -202,10 +229,6 @@ final class Parents implements AutoCloseable {
                 self, inputs.served().applications(), inputs.served().ports(), inputs.unfit());
         problems.leftOut(next.problems());
         if (announced == null || !next.applications().equals(current.applications())) {
-            String address = config.cluster()
-                    .advertiseAddress()
-                    .map(InetAddress::getHostAddress)
-                    .orElse(null);
             current = new Announcement(current.revision() + 1, address, next.applications());
             parents.announce(current);
         }
@@ -214,7 +237,7 @@ final class Parents implements AutoCloseable {
 
     private void see(ClusterView view) {
         synchronized (admission) {
-            addresses.see(view, Instant.now());
+            addresses.see(view, parent -> Optional.ofNullable(membership).flatMap(joined -> joined.seedAddress(parent)), Instant.now());
             Set<InetAddress> next = addresses.addresses();
             if (!next.equals(admitted)) {
                 admit(next);
@@ -259,7 +282,9 @@ final class Parents implements AutoCloseable {
 
     /** What a person has to fix. */
     List<Problem> problems() {
-        return problems.list();
+        List<Problem> all = problems.list();
+        Optional.ofNullable(addressWatcher).flatMap(AddressWatcher::problem).ifPresent(all::add);
+        return all;
     }
 
     /** Tells the parents that this load balancer stops, waits until they send their requests elsewhere, and leaves. */
@@ -293,6 +318,7 @@ final class Parents implements AutoCloseable {
             ended = true;
         }
         thread.shutdownNow();
+        Optional.ofNullable(addressWatcher).ifPresent(AddressWatcher::close);
         Optional.ofNullable(membership).ifPresent(Membership::close);
         Optional.ofNullable(seeds).ifPresent(SeedProvider::close);
     }

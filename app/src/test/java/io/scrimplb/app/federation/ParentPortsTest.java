@@ -2,6 +2,9 @@ package io.scrimplb.app.federation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Optional;
+import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.app.registry.TestCluster;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
@@ -74,6 +77,22 @@ class ParentPortsTest {
     }
 
     @Test
+    void aMemberCannotTakeAnOpenPortByAskingForItAsItsListenPort() {
+        ParentPorts ports = new ParentPorts(new PortRange(8_500, 8_510), HERE, Map.of());
+        int port = open(serve(ports, "a")).get(0);
+        cluster.backend("thief", TestCluster.application("raw", ApplicationProtocol.TCP, port, List.of("/")));
+
+        assertThat(serve(ports, "a").listeners())
+                .filteredOn(one -> one.address().getPort() == port)
+                .as("the proxy opens the first")
+                .extracting(ListenerSpec::name)
+                .containsExactly("parents-" + port, "" + port);
+        assertThat(ports.ports()).containsEntry(new ParentPorts.Key("a", ""), port);
+        ParentPorts restarted = new ParentPorts(new PortRange(8_500, 8_510), HERE, ports.ports());
+        assertThat(open(serve(restarted, "a"))).hasSize(2).doesNotContain(port);
+    }
+
+    @Test
     void membersCannotOpenPortsWithoutEnd() {
         ParentPorts ports = new ParentPorts(new PortRange(20_000, 29_999), HERE, Map.of());
         for (String round : List.of("a", "b")) {
@@ -102,16 +121,16 @@ class ParentPortsTest {
     void onlyLoadBalancersAreParentsAndOneThatLeftCountsForAWhile() {
         ParentAddresses addresses = new ParentAddresses(Set.of());
         cluster.joinLoadBalancer("second");
-        addresses.see(cluster.currentView(), Instant.EPOCH);
+        addresses.see(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
         cluster.leave("second");
-        addresses.see(cluster.currentView(), Instant.EPOCH);
+        addresses.see(cluster.currentView(), parent -> Optional.empty(), Instant.EPOCH);
         assertThat(addresses.addresses()).containsOnly(address("lb"), address("second"));
 
         Instant later = Instant.EPOCH.plus(ParentAddresses.KEEP).plusSeconds(1);
-        addresses.see(cluster.currentView(), later);
+        addresses.see(cluster.currentView(), parent -> Optional.empty(), later);
         addresses.see(
                 new ClusterView(cluster.member("host"), List.of(cluster.member("host")), Set.of()),
-                later.plusSeconds(86_400));
+ parent -> Optional.empty(), later.plusSeconds(86_400));
         assertThat(addresses.addresses()).containsOnly(address("lb"));
     }
 

@@ -3,6 +3,8 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import java.util.Map;
+import java.nio.file.Path;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -145,19 +147,42 @@ final class Fabric implements AutoCloseable {
     }
 
     /**
-     * Moves hosts to a second switch. Only a program that copies frames between the devices {@code near} and {@code far} of the host
-     * {@code sw} connects it with the first one.
+     * Moves hosts to a second switch, which only a program connects with the first one. That is wirefilter, or a script where this
+     * machine allows no tap devices.
+     *
+     * @param millis delay in each direction
      */
-    void secondSwitch(String... hosts) throws IOException, InterruptedException {
+    void farSwitch(Rig rig, int millis, String... hosts) throws IOException, InterruptedException {
+        Rig.find("wirefilter", "vde-wirefilter");
         ip("-n", name("sw"), "link", "add", "br1", "type", "bridge");
         ip("-n", name("sw"), "link", "set", "br1", "up");
-        for (String tap : List.of("near", "far")) {
-            ip("-n", name("sw"), "tuntap", "add", tap, "mode", "tap");
-            ip("-n", name("sw"), "link", "set", tap, "master", tap.equals("near") ? "br0" : "br1", "up");
+        boolean taps = !Boolean.getBoolean("scrimp.test.no-taps")
+                && output("sw", "sh", "-c", "ip tuntap add near mode tap && ip tuntap add far mode tap; echo $?").equals("0\n");
+        for (String end : List.of("near", "far")) {
+            if (!taps) {
+                ip("-n", name("sw"), "link", "add", end, "type", "veth", "peer", "name", end + "-wire");
+                ip("-n", name("sw"), "link", "set", end + "-wire", "up");
+            }
+            ip("-n", name("sw"), "link", "set", end, "master", end.equals("near") ? "br0" : "br1", "up");
         }
         for (String host : hosts) {
             ip("-n", name("sw"), "link", "set", host, "master", "br1");
         }
+        String wire = taps
+                ? "dpipe vde_plug tap://near = wirefilter -d " + millis + " = vde_plug tap://far"
+                : Rig.find("python3", "python3") + " src/test/resources/delay.py near-wire far-wire " + millis;
+        List<String> command = new ArrayList<>(on("sw"));
+        command.addAll(List.of(wire.split(" ")));
+        rig.installed("env", "coreutils", Path.of("."), Map.of(), command.toArray(String[]::new));
+    }
+
+    /** Gives a host another address, as a new lease does. */
+    void readdress(String host, int from, int to) throws IOException, InterruptedException {
+        ip("-n", name(host), "addr", "del", address(from) + "/24", "dev", "eth0");
+        // Else it would be reached at that one.
+        ip("-n", name(host), "-6", "addr", "flush", "dev", "eth0");
+        ip("-n", name(host), "addr", "add", address(to) + "/24", "dev", "eth0");
+        ip("-n", name(host), "route", "replace", "default", "dev", "eth0");
     }
 
     /** From now on other hosts get no answer from a port of this one, as behind a firewall that drops their packets. */

@@ -2,6 +2,11 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyServer;
 import io.scrimplb.proxy.spec.AdminState;
@@ -44,6 +49,9 @@ class TreeForwardingIT {
     private final ProxyServer parent = rig.closing(ProxyServer.create(ProxyOptions.defaults()));
     private final ProxyServer child = rig.closing(ProxyServer.create(ProxyOptions.defaults()));
 
+    /** Those of the application at the child. */
+    private FilterSpec[] filters = {};
+
     @Test
     void aRequestThatAChildCannotServeGoesElsewhere() throws Exception {
         TestEndpoint other = rig.closing(TestEndpoint.named("other"));
@@ -83,6 +91,27 @@ class TreeForwardingIT {
     }
 
     @Test
+    void norCanItsFilters() throws Exception {
+        TestEndpoint other = rig.closing(TestEndpoint.named("other"));
+        filters = new FilterSpec[] {new HeadersSpec(HeaderEditSpec.NONE, new HeaderEditSpec(Map.of(), Map.of("Scrimp-Declined", "untouched"), List.of()))};
+        below(rig.closing(TestEndpoint.of((request, in, out) ->
+                        out.write("HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n".getBytes(StandardCharsets.US_ASCII))))
+                .port());
+
+        assertThat(first("POST", other).status()).isEqualTo(503);
+        assertThat(other.requests()).isZero();
+    }
+
+    @Test
+    void aLevelInTheMiddleHandsBackWhatItsOwnChildHasHandedBack() throws Exception {
+        ProxyServer leaf = rig.closing(ProxyServer.create(ProxyOptions.defaults()));
+        asChild(leaf, List.of());
+        asChild(child, List.of(to(leaf, 1)));
+
+        assertThat(first("POST", rig.closing(TestEndpoint.named("other"))).body()).isEqualTo("other");
+    }
+
+    @Test
     void aRequestWaitsAtTheParentUntilItsOnlyChildHasAnEndpoint() throws Exception {
         below();
         above(PATIENT, toChild(1));
@@ -96,34 +125,30 @@ class TreeForwardingIT {
 
     @Test
     void aChildGetsAsManyRequestsAsTheEndpointsBehindItMayHave() throws Exception {
-        CountDownLatch release = new CountDownLatch(1);
-        rig.closing(release::countDown);
-        TestEndpoint slow = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
-        below(slow.port());
+        AtomicInteger slow = new AtomicInteger();
+        below(silent(slow));
         above(new QueueSpec(2, 10, PATIENT.maxWait()), toChild(3));
         for (int i = 0; i < 7; i++) {
-            rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/");
+            rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/wait");
         }
 
-        Waiting.until("six are served and one waits", () -> slow.requests() == 6 && waiting() == 1);
+        Waiting.until("six are served and one waits", () -> slow.get() == 6 && waiting() == 1);
     }
 
     @Test
     void anotherEndpointGetsWhatAChildHasNoRoomFor() throws Exception {
-        CountDownLatch release = new CountDownLatch(1);
-        rig.closing(release::countDown);
-        TestEndpoint near = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
-        TestEndpoint far = rig.closing(TestEndpoint.of((request, in, out) -> release.await()));
-        below(near.port());
+        AtomicInteger near = new AtomicInteger();
+        AtomicInteger far = new AtomicInteger();
+        below(silent(near));
         above(
                 new QueueSpec(2, 10, PATIENT.maxWait()),
                 toChild(2),
-                new EndpointSpec("far", new InetSocketAddress(HERE, far.port()), 1, false));
+                new EndpointSpec("far", new InetSocketAddress(HERE, silent(far)), 1, false));
         for (int i = 0; i < 6; i++) {
-            rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/");
+            rig.closing(new HttpClientConnection(port(parent))).send("shop.test", "/wait");
         }
 
-        Waiting.until("both are full", () -> near.requests() == 4 && far.requests() == 2);
+        Waiting.until("both are full", () -> near.get() == 4 && far.get() == 2);
     }
 
     private int waiting() {
@@ -142,6 +167,10 @@ class TreeForwardingIT {
     }
 
     private EndpointSpec toChild(int endpoints) {
+        return to(child, endpoints);
+    }
+
+    private static EndpointSpec to(ProxyServer child, int endpoints) {
         return new EndpointSpec(
                 "child",
                 new InetSocketAddress(HERE, port(child)),
@@ -158,24 +187,38 @@ class TreeForwardingIT {
     }
 
     private void below(int... ports) {
-        child.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
-        apply(
-                child,
-                Optional.of(""),
-                PATIENT,
-                IntStream.of(ports)
+        asChild(child, IntStream.of(ports)
                         .mapToObj(port -> new EndpointSpec("host", new InetSocketAddress(HERE, port), 1, false))
                         .toList());
     }
 
-    private static void apply(
+    private void asChild(ProxyServer proxy, List<EndpointSpec> endpoints) {
+        proxy.admitParents(TrustedNetworks.parse(List.of("127.0.0.1")));
+        apply(proxy, Optional.of(""), PATIENT, endpoints);
+    }
+
+    /** An application that never answers. Counts the requests of clients, and not those with which the proxy checks it. */
+    private int silent(AtomicInteger requests) throws IOException {
+        CountDownLatch release = new CountDownLatch(1);
+        rig.closing(release::countDown);
+        return rig.closing(TestEndpoint.of((request, in, out) -> {
+                    if (request.target().equals("/wait")) {
+                        requests.incrementAndGet();
+                        release.await();
+                    }
+                    TestEndpoint.reply(out, "checked");
+                }))
+                .port();
+    }
+
+    private void apply(
             ProxyServer proxy, Optional<String> forParents, QueueSpec queue, List<EndpointSpec> endpoints) {
         assertThat(proxy.apply(new ProxySpec(
                         1,
                         List.of(new HttpListenerSpec(
                                 "web", new InetSocketAddress(HERE, 0), false, OptionalInt.empty(), forParents)),
                         List.of(new RouteSpec("web", "*", "/", "shop")),
-                        List.of(new UpstreamSpec("shop", BalancePolicy.ROUND_ROBIN, endpoints).with(queue)),
+                        List.of(new UpstreamSpec("shop", BalancePolicy.ROUND_ROBIN, endpoints).with(queue).with(forParents.isPresent() ? filters : new FilterSpec[0])),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of())))

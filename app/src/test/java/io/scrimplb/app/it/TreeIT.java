@@ -2,6 +2,9 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.runtime.Backend;
+import io.scrimplb.app.config.LoadedConfig;
+import java.io.EOFException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.ConfigLoader;
 import io.scrimplb.app.config.LoadRequest;
@@ -76,6 +79,7 @@ class TreeIT {
     Path directory;
 
     private final HttpClient http = HttpClient.newHttpClient();
+    private final String leafSecret = ClusterSecret.generate().reveal();
     private int started;
 
     private record Level(LoadBalancer balancer, InetSocketAddress address, Admin admin) {
@@ -91,7 +95,7 @@ class TreeIT {
         Level top = start("top", null, behindAProxy);
         Level secondTop = start("top", null, behindAProxy);
         start("middle", "top", config -> {});
-        Level leaf = start("leaf", "middle", config -> {});
+        Level leaf = start("leaf", "middle", config -> config.put("cluster-secret", leafSecret));
         Level secondLeaf = start("second-leaf", "middle", config -> {});
 
         oneClientAndOneRequest(top, leaf);
@@ -104,6 +108,7 @@ class TreeIT {
         theTopLearnsThatAnApplicationHasStopped(top, leaf);
         aSlowClientSlowsTheApplication(top, leaf);
         applicationsThatSpeakHttp2OrTls(top, leaf);
+        anApplicationBehindATunnel(top, leaf);
         aChildDrainsWithoutALostRequest(top, leaf, secondLeaf);
     }
 
@@ -217,14 +222,14 @@ class TreeIT {
                 new Socket(InetAddress.getLoopbackAddress(), port, InetAddress.getByName("127.0.0.77"), 0)) {
             client.setSoTimeout(30_000);
             server.setSoTimeout(30_000);
-            String header = "PROXY UNKNOWN";
-            while (header.equals("PROXY UNKNOWN")) {
-
+            String header = "";
+            // The health checks of each level connect too, and some close at once.
+            while (!header.contains("127.0.0.77")) {
                 try (Socket accepted = server.accept()) {
                     header = HttpClientConnection.line(accepted.getInputStream());
                     accepted.getOutputStream().write('!');
-                } catch (SocketException reset) {
-                    // Health checks connect too, and close at once.
+                } catch (SocketException | EOFException check) {
+                    header = "";
                 }
             }
             assertThat(header).isEqualTo("PROXY TCP4 127.0.0.77 127.0.0.1 " + client.getLocalPort() + " " + port);
@@ -283,6 +288,11 @@ class TreeIT {
                 leaf,
                 "big",
                 rig.closing(TestEndpoint.of((request, in, out) -> {
+                            if (!request.target().equals("/download")) {
+                                // A load balancer checks an endpoint that answers slowly.
+                                TestEndpoint.reply(out, "checked");
+                                return;
+                            }
                             out.write(("HTTP/1.1 200 OK\r\nContent-Length: " + size + "\r\n\r\n")
                                     .getBytes(StandardCharsets.US_ASCII));
                             for (byte[] piece = new byte[1 << 16];
@@ -295,8 +305,9 @@ class TreeIT {
                 "");
         Waiting.until("routed", () -> !top.admin().endpoints("big").isEmpty());
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), top.port())) {
+            client.setSoTimeout(30_000);
             client.getOutputStream()
-                    .write("GET / HTTP/1.0\r\nHost: big.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+                    .write("GET /download HTTP/1.0\r\nHost: big.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             AtomicLong seen = new AtomicLong();
             Awaitility.await()
                     .atMost(Scrimp.PATIENCE)
@@ -337,6 +348,23 @@ class TreeIT {
 
         Waiting.routed(top.port(), "h2c.test", "modern");
         Waiting.routed(top.port(), "https.test", "modern");
+    }
+
+    private void anApplicationBehindATunnel(Level top, Level leaf) throws Exception {
+        TestEndpoint mirror = rig.closing(TestEndpoint.of((request, in, out) ->
+                TestEndpoint.reply(out, request.headers().getOrDefault("x-forwarded-for", ""))));
+        Site site = new Site(rig, directory.resolve("leaf"));
+        ObjectNode config = site.member(0).put("cluster-name", "leaf").put("cluster-secret", leafSecret).put("admin-address", "off");
+        ObjectNode home = config.putObject("backend-config").put("tunnel", "on").putArray("applications").addObject()
+                .put("name", "home").put("application-port", mirror.port());
+        home.putArray("domains").add("home.test");
+        rig.closing(Backend.start(load(site.write("home.json", config), Role.BACKEND)));
+
+        Waiting.until("served", () -> request(top.address(), "POST", "home.test", CLIENT).body().equals("203.0.113.9"));
+        assertThat(leaf.admin().endpoints("home")).singleElement().asString().startsWith("[100:");
+        mirror.close();
+        Waiting.until("the top hears that it has stopped", () -> request(top.address(), "GET", "home.test", "").status() != 200
+                && top.admin().get("/api/v1/applications/home").body().contains("\"unhealthy\""));
     }
 
     private void aChildDrainsWithoutALostRequest(Level top, Level leaf, Level secondLeaf) throws Exception {
@@ -429,6 +457,8 @@ class TreeIT {
                     .put("cluster-name", parents)
                     .put("bind-address", "127.0.0.1")
                     .put("port", 0)
+                    // All levels are on one host, and would try the same ports.
+                    .put("ports", (20_000 + 1_000 * started) + "-" + (20_999 + 1_000 * started))
                     .putObject("provider-config")
                     .put(
                             "path",
@@ -438,17 +468,17 @@ class TreeIT {
         int port = Ports.listen();
         InetAddress address = InetAddress.getByName("127.0.0." + started);
         LoadBalancer balancer = rig.closing(LoadBalancer.start(
-                new ConfigLoader(Map.of(), List.of())
-                        .load(new LoadRequest(
-                                Optional.of(site.write(name + ".json", config)),
-                                Optional.of(Role.LOAD_BALANCER),
-                                Overrides.NONE)),
+                load(site.write(name + ".json", config), Role.LOAD_BALANCER),
                 new ListenDefaults(address, port, ListenerTlsPolicy.HTTPS_PORT)));
         Waiting.until("it can be found", () -> Files.exists(site.seedFile()));
         return new Level(
                 balancer,
                 new InetSocketAddress(address, port),
                 new Admin(balancer.adminAddress().orElseThrow().getPort()));
+    }
+
+    private static LoadedConfig load(Path file, Role role) throws Exception {
+        return new ConfigLoader(Map.of(), List.of()).load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 
     private static ObjectNode settings(ObjectNode config) {

@@ -3,6 +3,8 @@ package io.scrimplb.app.registry;
 import static io.scrimplb.app.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.membership.Application;
@@ -100,6 +102,49 @@ class RegistryQuotaTest {
         }
         cluster.limited("tenant", OTHER_TOKEN, applications("tenant", 100, 5));
         assertThat(hosts(cluster, "tenant")).isEqualTo(500);
+    }
+
+    @Test
+    void twentyChildrenWithOneTokenOfferAHundredApplicationsEach() {
+        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(4 * ApplicationQuota.HEAP));
+        for (int rack = 0; rack < 21; rack++) {
+            assertThat(cluster.problems()).isEmpty();
+            cluster.limited("rack" + rack, TOKEN, applications("a", 100, 1));
+        }
+        assertThat(cluster.endpoints("a99")).hasSize(20);
+        assertThat(cluster.problems()).singleElement().asString().contains("than there is room for");
+    }
+
+    @Test
+    void eachVersionOfAChildTakesRoomButPushesOutNoApplication() {
+        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(ApplicationQuota.HEAP / 100));
+        cluster.limited("child", TOKEN, version("a", 7), version("b", 0));
+        cluster.limited(
+                "child",
+                TOKEN,
+                IntStream.rangeClosed(0, 8)
+                        .mapToObj(i -> version(i < 8 ? "a" : "b", i % 8))
+                        .toArray(Application[]::new));
+
+        assertThat(cluster.registry.spec().upstreams().stream().flatMap(one -> one.endpoints().stream()))
+                .extracting(endpoint -> endpoint.address().getPort())
+                .containsExactlyInAnyOrder(3007, 3000, 3001, 3000);
+        assertThat(cluster.problems()).singleElement().asString().contains("more versions than there is room for");
+    }
+
+    private static Application version(String name, int patch) {
+        return new Application(
+                name,
+                List.of(name + ".example.com"),
+                List.of("/"),
+                null,
+                3000 + patch,
+                ApplicationProtocol.HTTP,
+                "1.0." + patch,
+                1,
+                null,
+                ApplicationOptions.NONE,
+                new Branch(List.of("child"), 1, 1, Branch.State.FIT));
     }
 
     @Test

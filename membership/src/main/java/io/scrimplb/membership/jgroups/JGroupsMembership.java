@@ -1,5 +1,8 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.membership.transport.RemoteMember;
+import java.util.UUID;
+import java.net.InetAddress;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
@@ -239,6 +242,13 @@ public final class JGroupsMembership implements Membership {
             throw new IllegalStateException("only a load balancer answers a backend");
         }
         dispatcher.progress(backendId, progress);
+    }
+
+    @Override
+    public Optional<InetAddress> seedAddress(Member other) {
+        return Optional.ofNullable(network.peer(UUID.fromString(other.id())))
+                .map(RemoteMember::remote)
+                .filter(at -> seedReader.seeds().addresses().stream().anyMatch(seed -> at.equals(seed.getIpAddress())));
     }
 
     @Override

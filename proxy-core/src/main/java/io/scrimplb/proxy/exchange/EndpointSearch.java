@@ -20,8 +20,6 @@ import io.scrimplb.proxy.upstream.ConnectRace;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.Objects;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,14 +37,13 @@ public final class EndpointSearch {
      */
     private static final long FRESH_NANOS = 2_000_000_000L;
 
-    /** Pause before the next try when the machine had no free local port. */
-    private static final long PORT_PAUSE_MILLIS = 50;
-
     private final ExchangeResources resources;
     private final Exchange exchange;
     private final OutgoingRequest request;
     private final ExchangeRecord accounting;
     private final Attempt attempt;
+    private final PortShortage ports;
+    private final HandBack handBack;
 
     private @Nullable Upstream upstream;
     private @Nullable ClientPeer client;
@@ -59,22 +56,8 @@ public final class EndpointSearch {
     /** Whether the request was already repeated on a new connection to the same endpoint. */
     private boolean reconnected;
 
-    /** Whether a parent in a tree sent the request, and may send it elsewhere. */
-    private boolean fromParent;
-
-    /** Whether the parent surely can do that, so that the request need not wait here for an endpoint to come. */
-    private boolean parentWaits;
-
     /** The connections that are being opened. */
     private final ConnectRace race = new ConnectRace();
-
-    /** The pause before the next try. */
-    private @Nullable Future<?> pause;
-
-    /** The endpoint for which there was no free local port, and since when. */
-    private @Nullable Endpoint withoutPort;
-
-    private long withoutPortNanos;
 
     EndpointSearch(ExchangeResources resources, Exchange exchange, OutgoingRequest request, ExchangeRecord accounting) {
         this.resources = resources;
@@ -82,21 +65,21 @@ public final class EndpointSearch {
         this.request = request;
         this.accounting = accounting;
         this.attempt = new Attempt(resources.loop(), resources.context().trials());
+        this.ports = new PortShortage(resources.loop());
+        this.handBack = new HandBack(attempt, request);
     }
 
     /** Sets the endpoints to choose from. */
     void begin(Upstream among, Duration timeout, ClientPeer from, ListenerHandle listener, boolean hasBody) {
-        fromParent = listener.forParents();
-        parentWaits = fromParent && !hasBody;
-        attempt.only(listener.version());
+        handBack.begin(listener.forParents(), hasBody);
         client = from;
-        attempt.from(from.inet());
+        attempt.from(from.inet(), listener.version());
         upstream = among;
         attempt.of(among);
         connectTimeout = timeout;
         lastFailure = LocalReply.NO_ENDPOINT;
         reconnected = false;
-        withoutPort = null;
+        ports.forget();
     }
 
     /** The current attempt, and the count of earlier ones. */
@@ -175,40 +158,27 @@ public final class EndpointSearch {
         Endpoint endpoint = attempt.next();
         if (endpoint != null) {
             use(endpoint);
-        } else if (race.isEmpty() && !waitForPort()) {
-            if (parentWaits && !attempt.isFull() && attempt.mayHelpToWait()) {
-                exchange.reply(Declined.FOR_NOW.mark(LocalReply.NO_ENDPOINT));
-            } else if (!attempt.waitForEndpoint(this::lookAgain)) {
-                giveUp(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
-            }
+        } else if (race.isEmpty() && !ports.await(connectTimeout, this::useAgain)) {
+            waitOrGiveUp();
         }
     }
 
-    /** Replies with a failure. A parent may try another child, unless the request was repeated here already. */
+    private void waitOrGiveUp() {
+        if (handBack.waitsAtParent()) {
+            exchange.reply(Declined.FOR_NOW.mark(LocalReply.NO_ENDPOINT));
+        } else if (!attempt.waitForEndpoint(this::lookAgain)) {
+            giveUp(lastFailure == LocalReply.NO_ENDPOINT ? unavailable() : lastFailure);
+        }
+    }
+
     private void giveUp(LocalReply failure) {
-        if (!fromParent || (attempt.isUnanswered() && attempt.retries() > 0)) {
-            exchange.reply(failure);
-        } else {
-            exchange.reply((attempt.isUnanswered() ? Declined.UNANSWERED : Declined.UNTOUCHED).mark(failure));
-        }
+        exchange.reply(handBack.reply(failure));
     }
 
-    /**
-     * Looks at the head of a response for a request that a child gives back.
-     *
-     * @param edits of the response, which must not pass the child's reason on
-     * @return null unless the request should go to another endpoint
-     */
+    /** As {@link HandBack#read}. */
     @Nullable
     Declined declined(ResponseHead head, HeaderEdits edits) {
-        Endpoint endpoint = attempt.endpoint();
-        boolean child = endpoint != null && endpoint.isChild();
-        Declined reason = child || fromParent ? Declined.of(head) : null;
-        if (reason == null) {
-            return null;
-        }
-        edits.put(Declined.REMOVAL);
-        return child && request.mayResend(reason != Declined.UNANSWERED) ? reason : null;
+        return handBack.read(head, edits);
     }
 
     /** Goes on after a child has given the request back with this status. */
@@ -232,7 +202,7 @@ public final class EndpointSearch {
         Upstream now = resources.context().snapshot().upstreams().get(before.name());
         if (now == null || !now.connection().equals(before.connection())) {
             // The request was written for the other protocol.
-            exchange.reply(LocalReply.NO_ENDPOINT);
+            giveUp(LocalReply.NO_ENDPOINT);
         } else if (attempt.lookAgain(now)) {
             upstream = now;
             next();
@@ -249,11 +219,16 @@ public final class EndpointSearch {
         if (idle == null) {
             connect(endpoint);
         } else {
-            withoutPort = null;
+            ports.forget();
             stopOthers();
             accounting.reused(endpoint.address());
             exchange.send(idle);
         }
+    }
+
+    private void useAgain(Endpoint endpoint) {
+        attempt.again(endpoint);
+        use(endpoint);
     }
 
     private void connect(Endpoint endpoint) {
@@ -278,7 +253,7 @@ public final class EndpointSearch {
             accounting.connected(first.endpoint().address(), tookNanos);
         }
         stopOthers();
-        withoutPort = null;
+        ports.forget();
         exchange.send(connection);
     }
 
@@ -287,7 +262,7 @@ public final class EndpointSearch {
         ConnectRace.Entrant failed = race.end(to);
         if (failed != null) {
             attempt.connectFailed(failed.endpoint(), cause);
-            noteMissingPort(failed.endpoint(), ConnectFailures.noLocalPort(cause));
+            ports.connectFailed(failed.endpoint(), ConnectFailures.noLocalPort(cause));
             log.debug("no connection to {}: {}", failed.endpoint(), cause.toString());
         }
         lastFailure = cause instanceof ConnectTimeoutException
@@ -320,35 +295,6 @@ public final class EndpointSearch {
             lastFailure = LocalReply.UPSTREAM_RESET;
             attempt.end(Outcome.RESET);
             next();
-        }
-    }
-
-    /**
-     * Waits if the only problem is a missing local port: other requests end soon and free their ports or leave idle connections.
-     *
-     * @return false if that is not the problem, or has lasted for the whole connect timeout
-     */
-    private boolean waitForPort() {
-        Endpoint endpoint = withoutPort;
-        if (endpoint == null || resources.loop().now() - withoutPortNanos > connectTimeout.toNanos()) {
-            return false;
-        }
-        Runnable tryAgain = () -> {
-            resources.loop().tick();
-            pause = null;
-            attempt.again(endpoint);
-            use(endpoint);
-        };
-        pause = resources.loop().executor().schedule(tryAgain, PORT_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
-        return true;
-    }
-
-    private void noteMissingPort(Endpoint endpoint, boolean missing) {
-        if (missing && withoutPort == null) {
-            withoutPort = endpoint;
-            withoutPortNanos = resources.loop().now();
-        } else if (!missing && withoutPort == endpoint) {
-            withoutPort = null;
         }
     }
 
@@ -404,11 +350,7 @@ public final class EndpointSearch {
     void abandon() {
         attempt.stopWaiting();
         race.stop(false);
-        Future<?> waiting = pause;
-        pause = null;
-        if (waiting != null) {
-            waiting.cancel(false);
-        }
+        ports.cancel();
     }
 
     /** The exchange has ended. */

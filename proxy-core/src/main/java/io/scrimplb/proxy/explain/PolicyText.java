@@ -12,8 +12,10 @@ final class PolicyText {
 
     private PolicyText() {}
 
-    /** @param rating how the policy rates any of the endpoints now */
-    /** @param cookie name of the cookie that would keep a client on its endpoint */
+    /**
+     * @param cookie name of the cookie that would keep a client on its endpoint
+     * @param rating how the policy rates any of the endpoints now
+     */
     static String of(BalancePolicy policy, String cookie, RequestView request, Optional<Rating> rating) {
         if (policy instanceof BalancePolicy.RoundRobin) {
             return "one after another, in proportion to their weights";

@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.listener;
 
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelPipeline;
@@ -14,6 +17,8 @@ import java.net.InetSocketAddress;
 
 /** Adds the handlers of a client's connection, in order, with the reason for each. */
 final class ConnectionInitializer extends ChannelInitializer<Channel> {
+    private static final Logger log = LoggerFactory.getLogger(ConnectionInitializer.class);
+
     private final LoopResources resources;
     private final ClientLimit clients;
     private final ListenerHandle listener;
@@ -30,8 +35,7 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     protected void initChannel(Channel channel) {
         Snapshot snapshot = resources.context().snapshot();
         if (listener.forParents() && !isParent(channel)) {
-            resources.context().unattributed().error(resources.loop().index(), ErrorCause.NOT_ALLOWED);
-            channel.close();
+            refuseStranger(channel);
             return;
         }
         if (!clients.enter(channel, snapshot.limits().connections(), resources.loop(), listener)) {
@@ -77,6 +81,20 @@ final class ConnectionInitializer extends ChannelInitializer<Channel> {
     private boolean isParent(Channel channel) {
         return channel.remoteAddress() instanceof InetSocketAddress peer
                 && resources.context().parents().contains(peer.getAddress());
+    }
+
+    /** A parent behind NAT looks like a stranger, and sees only closed connections. So the log says what to do, once a minute. */
+    private void refuseStranger(Channel channel) {
+        ApplicationCounters counters = resources.context().unattributed();
+        counters.error(resources.loop().index(), ErrorCause.NOT_ALLOWED);
+        if (channel.remoteAddress() instanceof InetSocketAddress peer
+                && counters.shouldLogFault("no parent", resources.loop().now())) {
+            log.warn(
+                    "refused {} at a port for parents: if a parent connects from there, add that address to"
+                            + " parents.source-addresses",
+                    peer.getAddress().getHostAddress());
+        }
+        channel.close();
     }
 
     /** How to wait for the PROXY header of a trusted peer. */

@@ -130,11 +130,10 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
         }
         upstream = to;
         attempt.of(to);
-        attempt.only(listener.version());
         connectTimeout = snapshot.connectTimeout();
         tunnelIdle = snapshot.deadlines().tunnelIdle();
         InetSocketAddress from = ClientAddresses.of(client).client();
-        attempt.from(from == null ? null : from.getAddress());
+        attempt.from(from == null ? null : from.getAddress(), listener.version());
         if (to.balancer().reads() && from != null) {
             attempt.describe(new BalancedSession(from.getAddress()));
         }
@@ -367,7 +366,6 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
                 context.accessLog().receiver(to == null ? null : to.name(), Trouble.of(0, cause, false), true);
         if (receiver != null && client != null) {
             InetSocketAddress from = ClientAddresses.of(client).client();
-            attempt.from(from == null ? null : from.getAddress());
             if (from != null) {
                 receiver.write(accessRecord(to, from, cause));
             }

@@ -6,7 +6,6 @@ import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.tls.EndpointTlsException;
-import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
@@ -36,31 +35,21 @@ public final class Attempt {
     private final Loop loop;
     private final EndpointTrials trials;
     private final Pick pick = new Pick();
+    private final SentRequest sent = new SentRequest();
+    private final EndpointWait wait;
     private @Nullable Upstream upstream;
     private @Nullable Endpoint current;
     private long begunNanos;
     private int status;
 
-    /** Who sent the request; null if that is not known. */
-    private @Nullable InetAddress client;
-
-    /** The last place in the queue for an endpoint; null if there was no need to wait. */
-    private RequestQueue.@Nullable Place place;
-
-    /** When it began to wait for the first time, as {@link System#nanoTime()}. */
-    private long waitingSinceNanos;
-
-    /** Whether the request has had its turn in the queue. */
-    private boolean hasQueued;
-
+    /** Whether a child in a tree has given the request back, and expects to have an endpoint soon. */
     private boolean childExpectsEndpoint;
-
-    private final SentRequest sent = new SentRequest();
 
     /** @param trials gets the endpoints that are put aside */
     public Attempt(Loop loop, EndpointTrials trials) {
         this.loop = loop;
         this.trials = trials;
+        this.wait = new EndpointWait(loop);
     }
 
     /** Sets the upstream of the attempts that follow. */
@@ -69,14 +58,15 @@ public final class Attempt {
         pick.limit(among.limits().maxInFlight());
     }
 
-    /** Limits the attempts to the version that a parent has chosen; null for any. */
-    public void only(@Nullable String version) {
+    /**
+     * Sets where the request comes from.
+     *
+     * @param client null if that is not known
+     * @param version the only one to use, because a parent in a tree has chosen it; null for any
+     */
+    public void from(@Nullable InetAddress client, @Nullable String version) {
+        wait.from(client);
         pick.only(version);
-    }
-
-    /** Sets who sent the request. */
-    public void from(@Nullable InetAddress address) {
-        client = address;
     }
 
     /** Tells the upstream's balancer about the request or session. Call it between {@link #of} and the first {@link #next}. */
@@ -98,21 +88,7 @@ public final class Attempt {
      * @return false if waiting does not help, or if enough others wait
      */
     public boolean waitForEndpoint(Runnable look) {
-        Upstream among = upstream;
-        if (among == null || !mayHelpToWait()) {
-            return false;
-        }
-        if (isWaiting()) {
-            return true;
-        }
-        if (!hasQueued) {
-            waitingSinceNanos = loop.now();
-        }
-        long sender = client == null ? 0 : ClientAddresses.network(client);
-        RequestQueue.Place taken =
-                among.queue().enter(loop, look, sender, place, among.limits().maxWaiting());
-        place = taken == null ? place : taken;
-        return taken != null;
+        return upstream != null && mayHelpToWait() && wait.enter(upstream, look);
     }
 
     /** Whether an endpoint may soon take the request, after {@link #next} has found none. */
@@ -127,29 +103,13 @@ public final class Attempt {
         return sent.isUnanswered();
     }
 
-    /**
-     * Ends the current attempt, because its endpoint is a child that has given the request back untouched. Wakes nobody in the
-     * queue: they would be given back too, and wake each other without a pause.
-     *
-     * @param soon whether the child expects to have an endpoint soon
-     */
-    public void declined(boolean soon) {
-        childExpectsEndpoint |= soon;
-        end(Outcome.ABANDONED, false);
-    }
-
     public boolean isWaiting() {
-        return place != null && place.isWaiting();
+        return wait.isWaiting();
     }
 
     /** Whether the time to wait in the queue is over, or a request of another client has got the place. */
     public boolean hasWaited() {
-        return place != null
-                && place.isWaiting()
-                && upstream != null
-                && (place.isDisplaced()
-                        || loop.now() - waitingSinceNanos
-                                >= upstream.limits().maxWait().toNanos());
+        return upstream != null && wait.isOver(upstream);
     }
 
     /**
@@ -166,18 +126,13 @@ public final class Attempt {
                 || EndpointChoice.isWorthWaiting(now, pick, found)) {
             return false;
         }
-        if (place != null) {
-            place.leaveServed();
-        }
-        hasQueued = true;
+        wait.takeTurn();
         return true;
     }
 
     /** Leaves the queue. */
     public void stopWaiting() {
-        if (place != null) {
-            place.leave();
-        }
+        wait.leave();
     }
 
     /** Whether an endpoint could take the request if it did not have so many others. */
@@ -216,7 +171,7 @@ public final class Attempt {
 
     /** Whether others wait for an endpoint that is full, and come first. */
     private boolean mustQueue(Upstream among) {
-        return pick.tried() == 0 && !hasQueued && EndpointChoice.mustQueue(among);
+        return pick.tried() == 0 && !wait.hadTurn() && EndpointChoice.mustQueue(among);
     }
 
     /** Whether the request may be taken back from the current endpoint, because another one is fit for it. */
@@ -356,6 +311,17 @@ public final class Attempt {
         end(outcome, true);
     }
 
+    /**
+     * Ends the current attempt, because its endpoint is a child that has given the request back untouched. Wakes nobody in the
+     * queue: they would be given back too, and wake each other without a pause.
+     *
+     * @param soon whether the child expects to have an endpoint soon
+     */
+    public void declined(boolean soon) {
+        childExpectsEndpoint |= soon;
+        end(Outcome.ABANDONED, false);
+    }
+
     private void end(Outcome outcome, boolean wake) {
         Endpoint endpoint = current;
         if (endpoint != null) {
@@ -395,12 +361,9 @@ public final class Attempt {
     /** Ends the current attempt and forgets all earlier ones. */
     public void reset() {
         end(Outcome.ABANDONED);
-        stopWaiting();
+        wait.reset();
         pick.reset();
         upstream = null;
-        place = null;
-        client = null;
-        hasQueued = false;
         childExpectsEndpoint = false;
         sent.reset();
     }

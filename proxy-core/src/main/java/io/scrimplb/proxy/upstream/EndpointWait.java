@@ -1,0 +1,94 @@
+package io.scrimplb.proxy.upstream;
+
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.Loop;
+import java.net.InetAddress;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How one request waits in the {@link RequestQueue} of its application. It may enter several times, if others are quicker at the
+ * endpoint that has come. Its time counts from the first. Belongs to one event loop. Used again for the next request.
+ */
+final class EndpointWait {
+    private final Loop loop;
+
+    /** Who sent the request; null if that is not known. */
+    private @Nullable InetAddress client;
+
+    /** The last place in the queue; null if there was no need to wait. */
+    private RequestQueue.@Nullable Place place;
+
+    /** When it began to wait for the first time, as {@link System#nanoTime()}. */
+    private long sinceNanos;
+
+    private boolean hadTurn;
+
+    EndpointWait(Loop loop) {
+        this.loop = loop;
+    }
+
+    /** Sets who sent the request. */
+    void from(@Nullable InetAddress address) {
+        client = address;
+    }
+
+    /**
+     * Takes a place in the queue, unless it has one.
+     *
+     * @param look is called when there may be an endpoint
+     * @return false if enough others wait
+     */
+    boolean enter(Upstream among, Runnable look) {
+        if (isWaiting()) {
+            return true;
+        }
+        if (!hadTurn) {
+            sinceNanos = loop.now();
+        }
+        long sender = client == null ? 0 : ClientAddresses.network(client);
+        RequestQueue.Place taken =
+                among.queue().enter(loop, look, sender, place, among.limits().maxWaiting());
+        place = taken == null ? place : taken;
+        return taken != null;
+    }
+
+    boolean isWaiting() {
+        return place != null && place.isWaiting();
+    }
+
+    /** Whether the request has had its turn in the queue, so that those who wait there don't come first. */
+    boolean hadTurn() {
+        return hadTurn;
+    }
+
+    /** Whether the time to wait is over, or a request of another client has got the place. */
+    boolean isOver(Upstream among) {
+        return place != null
+                && place.isWaiting()
+                && (place.isDisplaced()
+                        || loop.now() - sinceNanos >= among.limits().maxWait().toNanos());
+    }
+
+    /** Leaves the queue for an endpoint. */
+    void takeTurn() {
+        if (place != null) {
+            place.leaveServed();
+        }
+        hadTurn = true;
+    }
+
+    /** Leaves the queue without an endpoint. */
+    void leave() {
+        if (place != null) {
+            place.leave();
+        }
+    }
+
+    /** Leaves the queue and forgets the request. */
+    void reset() {
+        leave();
+        place = null;
+        client = null;
+        hadTurn = false;
+    }
+}
