@@ -1,9 +1,7 @@
 package io.scrimplb.app.federation;
 
-import io.scrimplb.membership.Member;
-import java.util.function.Function;
-import java.util.Optional;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -11,7 +9,9 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -44,7 +44,8 @@ public final class ParentAddresses {
     public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
         Set<InetAddress> next = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .flatMap(member -> Stream.concat(Stream.ofNullable(member.address().getAddress()), seedAddress.apply(member).stream()))
+                .flatMap(member -> Stream.concat(
+                        Stream.ofNullable(member.address().getAddress()), seedAddress.apply(member).stream()))
                 .collect(Collectors.toSet());
         if (next.isEmpty()) {
             return;

@@ -164,7 +164,8 @@ public final class ParentPorts {
         served.forEach(application -> application.versions().stream()
                 .limit(Branch.MAX_VERSIONS)
                 .forEach(version -> wanted.put(new Key(application.name(), version.text()), application)));
-        // An open port stays. Else a member could ask for it as its listen port, and get the requests of another application.
+        // An open port stays. Else a member could ask for it as its listen port, and get the requests of another
+        // application.
         slots.values().removeIf(slot -> !slot.isOpen(now) && ofClients.contains(slot.port));
         retire(wanted.keySet(), now);
         Set<Integer> taken = new HashSet<>(ofClients);

@@ -1,10 +1,10 @@
 package io.scrimplb.app.registry;
 
-import java.util.HashSet;
 import io.scrimplb.membership.Claims;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -132,7 +132,8 @@ final class ApplicationQuota {
         List<String> refused = new ArrayList<>();
         List<String> order = new ArrayList<>(offers.keySet());
         order.sort(Comparator.comparing(name -> before.apply(name) == null));
-        int known = (int) order.stream().filter(name -> before.apply(name) != null).count();
+        int known =
+                (int) order.stream().filter(name -> before.apply(name) != null).count();
         Size taken = Size.NOTHING;
         boolean lacking = false;
         for (String name : order) {
@@ -148,7 +149,8 @@ final class ApplicationQuota {
             Offer fewer = cutVersions(offer, Math.max(1, versions), before.apply(name));
             Offer cut = cut(fewer, names - taken.names, before.apply(name));
             lacking |= fewer != offer || (cut != fewer && names == room.names);
-            taken = taken.plus(new Size(Math.max(1, cut.versions().size()), cut.routes().hosts().size()));
+            taken = taken.plus(new Size(
+                    Math.max(1, cut.versions().size()), cut.routes().hosts().size()));
             fitting.put(name, cut);
         }
         used.put(source, new Use(rights, taken, Set.copyOf(fitting.keySet())));
@@ -203,7 +205,8 @@ final class ApplicationQuota {
         }
         return offer.withVersions(
                 offer.versions().stream()
-                        .sorted(Comparator.comparing(one -> before == null || !before.endpoints().contains(one.endpoint())))
+                        .sorted(Comparator.comparing(
+                                one -> before == null || !before.endpoints().contains(one.endpoint())))
                         .limit(room)
                         .toList(),
                 offer.source() + " offers more versions than there is room for; only " + room + " are used");
@@ -232,7 +235,9 @@ final class ApplicationQuota {
             return Optional.empty();
         }
         return Optional.of("offers " + refused.size() + " applications more than "
-                + (own ? "the " + APPLICATIONS_PER_LIMITED_MEMBER + " that a member with a join token may have" : "there is room for")
+                + (own
+                        ? "the " + APPLICATIONS_PER_LIMITED_MEMBER + " that a member with a join token may have"
+                        : "there is room for")
                 + "; left out: " + OfferValidator.listed(refused));
     }
 

@@ -1,10 +1,10 @@
 package io.scrimplb.app.runtime;
 
-import io.scrimplb.membership.ClusterView;
-import io.scrimplb.membership.Claims;
 import io.scrimplb.app.config.ClusterConfig;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.ScrimpConfig;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.address.AddressException;
 import io.scrimplb.seed.address.AddressResolver;

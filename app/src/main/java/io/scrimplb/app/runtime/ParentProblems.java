@@ -35,7 +35,7 @@ final class ParentProblems {
     private static Problem noParent() {
         return new Problem(
                 OBJECT,
-                "no parent is found yet: check load-balancer-config.parents, and that a parent runs",
+                "no parent is found: check load-balancer-config.parents, and that a parent runs",
                 Instant.now());
     }
 

@@ -140,7 +140,10 @@ final class Parents implements AutoCloseable {
         ports = new ParentPorts(config.ports(), config.cluster().bindAddress().orElse(listenAddress), before.ports());
         synchronized (this) {
             saved = before;
-            address = config.cluster().advertiseAddress().map(InetAddress::getHostAddress).orElse(null);
+            address = config.cluster()
+                    .advertiseAddress()
+                    .map(InetAddress::getHostAddress)
+                    .orElse(null);
         }
         synchronized (admission) {
             addresses = new ParentAddresses(before.parents());
@@ -219,8 +222,8 @@ final class Parents implements AutoCloseable {
         }
         // Before the announcement, so that its first request is let in.
         see(parents.view());
-        Inputs inputs = new Inputs(
-                self, now, BranchAnnouncement.unfit(proxy.traffic().conditions()));
+        Inputs inputs =
+                new Inputs(self, now, BranchAnnouncement.unfit(proxy.traffic().conditions()));
         save(new SavedBranch(admitted, inputs.served().ports()));
         if (inputs.equals(announced)) {
             return;
@@ -237,7 +240,10 @@ final class Parents implements AutoCloseable {
 
     private void see(ClusterView view) {
         synchronized (admission) {
-            addresses.see(view, parent -> Optional.ofNullable(membership).flatMap(joined -> joined.seedAddress(parent)), Instant.now());
+            addresses.see(
+                    view,
+                    parent -> Optional.ofNullable(membership).flatMap(joined -> joined.seedAddress(parent)),
+                    Instant.now());
             Set<InetAddress> next = addresses.addresses();
             if (!next.equals(admitted)) {
                 admit(next);

@@ -2,19 +2,19 @@ package io.scrimplb.app.federation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.Optional;
-import io.scrimplb.proxy.spec.ListenerSpec;
-import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.app.registry.TestCluster;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import java.net.InetAddress;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -130,7 +130,8 @@ class ParentPortsTest {
         addresses.see(cluster.currentView(), parent -> Optional.empty(), later);
         addresses.see(
                 new ClusterView(cluster.member("host"), List.of(cluster.member("host")), Set.of()),
- parent -> Optional.empty(), later.plusSeconds(86_400));
+                parent -> Optional.empty(),
+                later.plusSeconds(86_400));
         assertThat(addresses.addresses()).containsOnly(address("lb"));
     }
 

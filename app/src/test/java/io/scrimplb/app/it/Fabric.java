@@ -3,13 +3,13 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.abort;
 
-import java.util.Map;
-import java.nio.file.Path;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -157,7 +157,8 @@ final class Fabric implements AutoCloseable {
         ip("-n", name("sw"), "link", "add", "br1", "type", "bridge");
         ip("-n", name("sw"), "link", "set", "br1", "up");
         boolean taps = !Boolean.getBoolean("scrimp.test.no-taps")
-                && output("sw", "sh", "-c", "ip tuntap add near mode tap && ip tuntap add far mode tap; echo $?").equals("0\n");
+                && output("sw", "sh", "-c", "ip tuntap add near mode tap && ip tuntap add far mode tap; echo $?")
+                        .equals("0\n");
         for (String end : List.of("near", "far")) {
             if (!taps) {
                 ip("-n", name("sw"), "link", "add", end, "type", "veth", "peer", "name", end + "-wire");

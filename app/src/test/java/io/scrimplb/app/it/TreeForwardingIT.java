@@ -2,17 +2,15 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.proxy.spec.HeaderEditSpec;
-import io.scrimplb.proxy.spec.HeadersSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
-import java.util.Map;
-import java.util.concurrent.atomic.AtomicInteger;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyServer;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -27,10 +25,12 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -93,7 +93,11 @@ class TreeForwardingIT {
     @Test
     void norCanItsFilters() throws Exception {
         TestEndpoint other = rig.closing(TestEndpoint.named("other"));
-        filters = new FilterSpec[] {new HeadersSpec(HeaderEditSpec.NONE, new HeaderEditSpec(Map.of(), Map.of("Scrimp-Declined", "untouched"), List.of()))};
+        filters = new FilterSpec[] {
+            new HeadersSpec(
+                    HeaderEditSpec.NONE,
+                    new HeaderEditSpec(Map.of(), Map.of("Scrimp-Declined", "untouched"), List.of()))
+        };
         below(rig.closing(TestEndpoint.of((request, in, out) ->
                         out.write("HTTP/1.1 503 No\r\nContent-Length: 0\r\n\r\n".getBytes(StandardCharsets.US_ASCII))))
                 .port());
@@ -108,7 +112,8 @@ class TreeForwardingIT {
         asChild(leaf, List.of());
         asChild(child, List.of(to(leaf, 1)));
 
-        assertThat(first("POST", rig.closing(TestEndpoint.named("other"))).body()).isEqualTo("other");
+        assertThat(first("POST", rig.closing(TestEndpoint.named("other"))).body())
+                .isEqualTo("other");
     }
 
     @Test
@@ -187,7 +192,9 @@ class TreeForwardingIT {
     }
 
     private void below(int... ports) {
-        asChild(child, IntStream.of(ports)
+        asChild(
+                child,
+                IntStream.of(ports)
                         .mapToObj(port -> new EndpointSpec("host", new InetSocketAddress(HERE, port), 1, false))
                         .toList());
     }
@@ -211,14 +218,15 @@ class TreeForwardingIT {
                 .port();
     }
 
-    private void apply(
-            ProxyServer proxy, Optional<String> forParents, QueueSpec queue, List<EndpointSpec> endpoints) {
+    private void apply(ProxyServer proxy, Optional<String> forParents, QueueSpec queue, List<EndpointSpec> endpoints) {
         assertThat(proxy.apply(new ProxySpec(
                         1,
                         List.of(new HttpListenerSpec(
                                 "web", new InetSocketAddress(HERE, 0), false, OptionalInt.empty(), forParents)),
                         List.of(new RouteSpec("web", "*", "/", "shop")),
-                        List.of(new UpstreamSpec("shop", BalancePolicy.ROUND_ROBIN, endpoints).with(queue).with(forParents.isPresent() ? filters : new FilterSpec[0])),
+                        List.of(new UpstreamSpec("shop", BalancePolicy.ROUND_ROBIN, endpoints)
+                                .with(queue)
+                                .with(forParents.isPresent() ? filters : new FilterSpec[0])),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of())))

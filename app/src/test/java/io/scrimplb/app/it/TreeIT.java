@@ -2,15 +2,14 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.runtime.Backend;
-import io.scrimplb.app.config.LoadedConfig;
-import java.io.EOFException;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.ConfigLoader;
 import io.scrimplb.app.config.LoadRequest;
+import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.Overrides;
 import io.scrimplb.app.registry.ListenerTlsPolicy;
 import io.scrimplb.app.registry.TestCluster;
+import io.scrimplb.app.runtime.Backend;
 import io.scrimplb.app.runtime.ListenDefaults;
 import io.scrimplb.app.runtime.LoadBalancer;
 import io.scrimplb.membership.Claims;
@@ -30,6 +29,7 @@ import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.io.BufferedInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -351,20 +351,31 @@ class TreeIT {
     }
 
     private void anApplicationBehindATunnel(Level top, Level leaf) throws Exception {
-        TestEndpoint mirror = rig.closing(TestEndpoint.of((request, in, out) ->
-                TestEndpoint.reply(out, request.headers().getOrDefault("x-forwarded-for", ""))));
+        TestEndpoint mirror = rig.closing(TestEndpoint.of(
+                (request, in, out) -> TestEndpoint.reply(out, request.headers().getOrDefault("x-forwarded-for", ""))));
         Site site = new Site(rig, directory.resolve("leaf"));
-        ObjectNode config = site.member(0).put("cluster-name", "leaf").put("cluster-secret", leafSecret).put("admin-address", "off");
-        ObjectNode home = config.putObject("backend-config").put("tunnel", "on").putArray("applications").addObject()
-                .put("name", "home").put("application-port", mirror.port());
+        ObjectNode config = site.member(0)
+                .put("cluster-name", "leaf")
+                .put("cluster-secret", leafSecret)
+                .put("admin-address", "off");
+        ObjectNode home = config.putObject("backend-config")
+                .put("tunnel", "on")
+                .putArray("applications")
+                .addObject()
+                .put("name", "home")
+                .put("application-port", mirror.port());
         home.putArray("domains").add("home.test");
         rig.closing(Backend.start(load(site.write("home.json", config), Role.BACKEND)));
 
-        Waiting.until("served", () -> request(top.address(), "POST", "home.test", CLIENT).body().equals("203.0.113.9"));
+        Waiting.until(
+                "served",
+                () -> request(top.address(), "POST", "home.test", CLIENT).body().equals("203.0.113.9"));
         assertThat(leaf.admin().endpoints("home")).singleElement().asString().startsWith("[100:");
         mirror.close();
-        Waiting.until("the top hears that it has stopped", () -> request(top.address(), "GET", "home.test", "").status() != 200
-                && top.admin().get("/api/v1/applications/home").body().contains("\"unhealthy\""));
+        Waiting.until(
+                "the top hears that it has stopped",
+                () -> request(top.address(), "GET", "home.test", "").status() != 200
+                        && top.admin().get("/api/v1/applications/home").body().contains("\"unhealthy\""));
     }
 
     private void aChildDrainsWithoutALostRequest(Level top, Level leaf, Level secondLeaf) throws Exception {
@@ -478,7 +489,8 @@ class TreeIT {
     }
 
     private static LoadedConfig load(Path file, Role role) throws Exception {
-        return new ConfigLoader(Map.of(), List.of()).load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
+        return new ConfigLoader(Map.of(), List.of())
+                .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 
     private static ObjectNode settings(ObjectNode config) {

@@ -61,13 +61,12 @@ class TreeNetworkIT {
     @Test
     void aServiceAtTheLeafAnswersAtTheRootAlsoAfterAMiddleDiesAndALoopIsRefused() throws Exception {
         Cluster roots = new Cluster(1);
-        Cluster middles = new Cluster(2, 3, 13);
+        Cluster middles = new Cluster(2, 3);
         Cluster leaves = new Cluster(4);
         // The mistake: the root has the leaf as its parent.
         Scrimp root = balancer(1, roots, leaves, config -> {});
         Scrimp middle = balancer(2, middles, roots, config -> {});
-        // With the secret it is believed about its address, so it has to tell a new one.
-        balancer(3, middles, roots, config -> withSecret(config, roots));
+        balancer(3, middles, roots, config -> {});
         Scrimp leaf = balancer(4, leaves, middles, config -> {});
         Path applications = Files.createDirectory(directory.resolve("apps"));
         ObjectNode config = member(leaves).put("port", 10_050);
@@ -88,6 +87,8 @@ class TreeNetworkIT {
         root.awaitLog("would make a loop");
         Waiting.until("the leaf has only its own endpoint", () -> endpoints(4, "shop") == 1);
 
+        aStrangerIsRefusedAndNamed(middle);
+
         Waiting.until("both middles serve", () -> endpoints(1, "shop") == 2);
         assertThat(answers(visitors, tell(visitors, "40"))).containsEntry("shop", 40);
         command = tell(visitors, "" + ROUND);
@@ -98,9 +99,14 @@ class TreeNetworkIT {
         assertThat(answers.getOrDefault("failed-POST", 0))
                 .as("at most those in flight")
                 .isLessThanOrEqualTo(TreeVisitors.CLIENTS / 2);
+    }
 
-        fabric.readdress("h3", 3, 13);
-        Figures.tell("an answer after the other middle has got a new address", Waiting.until("served", () -> served("h1")));
+    /** The leaf is a member of the middle's cluster, but not its parent. */
+    private void aStrangerIsRefusedAndNamed(Scrimp middle) throws Exception {
+        String port = middle.awaitLog("listening on *:2").replaceAll(".*\\*:(\\d+).*", "$1");
+        String request = "curl -s -m 30 -H 'Host: first.test' http://" + fabric.address(2) + ":" + port + "/; true";
+        assertThat(fabric.output("h4", "sh", "-c", request)).isEmpty();
+        assertThat(middle.awaitLog("refused " + fabric.address(4) + " at")).contains("parents.source-addresses");
     }
 
     @Test
@@ -135,6 +141,9 @@ class TreeNetworkIT {
         Figures.tell("requests in the west after its endpoint died", answers.toString());
         assertThat(answers).containsEntry("east", 100);
         assertThat(answers.get("p50-ms")).as("the way to the east").isGreaterThanOrEqualTo(40);
+
+        fabric.readdress("h4", 4, 14);
+        Figures.tell("an answer after the child has got a new address", Waiting.until("served", this::servedInTheEast));
     }
 
     /**
@@ -174,7 +183,9 @@ class TreeNetworkIT {
     }
 
     private static void withSecret(ObjectNode settings, Cluster parents) {
-        settings.withObjectProperty("parents").put("cluster-secret", parents.secret().reveal()).remove("join-token");
+        settings.withObjectProperty("parents")
+                .put("cluster-secret", parents.secret().reveal())
+                .remove("join-token");
     }
 
     private ObjectNode member(Cluster cluster) {
@@ -203,8 +214,9 @@ class TreeNetworkIT {
                 .formatted(name);
     }
 
-    private boolean served(String host) throws Exception {
-        return fabric.output(host, "curl", "-s", "-m", "2", "-H", "Host: shop.test", "http://127.0.0.1/").equals("shop");
+    private boolean servedInTheEast() throws Exception {
+        return fabric.output("h3", "curl", "-s", "-m", "2", "-H", "Host: shop.test", "http://127.0.0.1/")
+                .equals("east");
     }
 
     private int endpoints(int host, String application) throws Exception {

@@ -3,12 +3,12 @@ package io.scrimplb.app.registry;
 import static io.scrimplb.app.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.membership.ApplicationOptions;
-import io.scrimplb.membership.Branch;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.lang.management.ManagementFactory;

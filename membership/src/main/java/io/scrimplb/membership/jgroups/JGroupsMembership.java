@@ -1,8 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import io.scrimplb.membership.transport.RemoteMember;
-import java.util.UUID;
-import java.net.InetAddress;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
@@ -20,12 +17,15 @@ import io.scrimplb.membership.announce.AnnouncementExchange;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.MemberNetwork;
 import io.scrimplb.membership.transport.ProtocolVersions;
+import io.scrimplb.membership.transport.RemoteMember;
 import io.scrimplb.membership.transport.SafeMessages;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;

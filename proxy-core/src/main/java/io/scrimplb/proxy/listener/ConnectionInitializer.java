@@ -1,8 +1,5 @@
 package io.scrimplb.proxy.listener;
 
-import io.scrimplb.proxy.telemetry.ApplicationCounters;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelPipeline;
@@ -11,9 +8,12 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tcp.TcpSession;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetSocketAddress;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Adds the handlers of a client's connection, in order, with the reason for each. */
 final class ConnectionInitializer extends ChannelInitializer<Channel> {
