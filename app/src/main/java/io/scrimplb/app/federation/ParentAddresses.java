@@ -1,6 +1,7 @@
 package io.scrimplb.app.federation;
 
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -8,7 +9,9 @@ import java.time.Instant;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,11 +36,16 @@ public final class ParentAddresses {
         present = Set.copyOf(before);
     }
 
-    /** Takes the present view of the parents' cluster. Call it regularly. */
-    public void see(ClusterView view, Instant now) {
+    /**
+     * Takes the present view of the parents' cluster. Call it regularly.
+     *
+     * @param seedAddress as {@link io.scrimplb.membership.Membership#seedAddress}. A parent most likely connects from there
+     */
+    public void see(ClusterView view, Function<Member, Optional<InetAddress>> seedAddress, Instant now) {
         Set<InetAddress> next = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
-                .flatMap(member -> Stream.ofNullable(member.address().getAddress()))
+                .flatMap(member -> Stream.concat(
+                        Stream.ofNullable(member.address().getAddress()), seedAddress.apply(member).stream()))
                 .collect(Collectors.toSet());
         if (next.isEmpty()) {
             return;

@@ -17,12 +17,15 @@ import io.scrimplb.membership.announce.AnnouncementExchange;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.MemberNetwork;
 import io.scrimplb.membership.transport.ProtocolVersions;
+import io.scrimplb.membership.transport.RemoteMember;
 import io.scrimplb.membership.transport.SafeMessages;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
@@ -239,6 +242,13 @@ public final class JGroupsMembership implements Membership {
             throw new IllegalStateException("only a load balancer answers a backend");
         }
         dispatcher.progress(backendId, progress);
+    }
+
+    @Override
+    public Optional<InetAddress> seedAddress(Member other) {
+        return Optional.ofNullable(network.peer(UUID.fromString(other.id())))
+                .map(RemoteMember::remote)
+                .filter(at -> seedReader.seeds().addresses().stream().anyMatch(seed -> at.equals(seed.getIpAddress())));
     }
 
     @Override
