@@ -253,11 +253,21 @@ public final class Registry {
 
     /** The backends that the next run of this process should {@linkplain #restore know}. */
     public List<SavedBackend> backendsToSave() {
+        refresh();
         return Stream.concat(members.away().stream(), members.present().stream())
                 // The next run would take what they ask for as theirs.
                 .filter(known -> known.isTrusted() || limitedWaitEnd.isEmpty())
+                .sorted(Comparator.comparingInt(this::turnInNextRun))
                 .flatMap(known -> known.saved().stream())
                 .toList();
+    }
+
+    /** Of members with tokens, the first to ask for a name gets it. So those that surely have what they ask for come first. */
+    private int turnInNextRun(RegisteredMember known) {
+        if (known.isTrusted()) {
+            return 0;
+        }
+        return members.present(known.member.id()) == null ? 2 : table.isRefusedSomething(known) ? 3 : 1;
     }
 
     /** Drops away backends and remembered applications whose time is over, and rereads the addresses of this host. */

@@ -86,6 +86,11 @@ final class RoutingTable {
         return refusals;
     }
 
+    /** Whether a member does not get all that it offers. */
+    boolean isRefusedSomething(RegisteredMember known) {
+        return !problemFinder.bySource().getOrDefault(known.handle, Set.of()).isEmpty();
+    }
+
     /** @param rememberFor how long applications without endpoints keep their routes */
     RegistryStatus status(Duration rememberFor) {
         List<LeaseStatus> leases = leased.stream()

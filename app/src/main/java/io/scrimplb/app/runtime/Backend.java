@@ -327,6 +327,7 @@ public final class Backend implements RunningRole {
         if (admin != null) {
             threads.put("the admin address", admin.thread());
         }
+        tunnels.ifPresent(own -> threads.put("the tunnels", own.thread()));
         return threads;
     }
 

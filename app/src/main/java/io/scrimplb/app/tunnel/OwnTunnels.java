@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -41,6 +42,8 @@ public final class OwnTunnels implements AutoCloseable {
     private final Supplier<Optional<InetSocketAddress>> admin;
     private final TunnelAgent agent;
     private volatile Map<Integer, List<InetSocketAddress>> applications = Map.of();
+
+    private volatile Instant announcedAt = Instant.now();
 
     /** By member id. Guarded by this. */
     private Map<String, InetSocketAddress> present = Map.of();
@@ -91,14 +94,18 @@ public final class OwnTunnels implements AutoCloseable {
                                 .map(host -> new InetSocketAddress(host, application.applicationPort()))
                                 .toList()));
         applications = next;
+        announcedAt = Instant.now();
     }
 
-    private List<InetSocketAddress> addressesOf(int applicationPort) {
+    /** Where the tunnels lead if a load balancer asks for a port, in the order of trying. */
+    List<InetSocketAddress> addressesOf(int applicationPort) {
+        return isAdminPort(applicationPort) ? List.of() : applications.getOrDefault(applicationPort, List.of());
+    }
+
+    private boolean isAdminPort(int applicationPort) {
         return admin.get()
-                        .filter(address -> address.getPort() == applicationPort)
-                        .isPresent()
-                ? List.of()
-                : applications.getOrDefault(applicationPort, List.of());
+                .filter(address -> address.getPort() == applicationPort)
+                .isPresent();
     }
 
     public synchronized void viewChanged(ClusterView view) {
@@ -136,10 +143,26 @@ public final class OwnTunnels implements AutoCloseable {
         return agent.count();
     }
 
-    /** Load balancers in the cluster to which there has been no tunnel for some seconds. */
-    public synchronized List<Problem> problems() {
+    /** The thread that carries the requests, so that a watchdog can check it. */
+    public Executor thread() {
+        return agent.thread();
+    }
+
+    /** Load balancers in the cluster to which there has been no tunnel for some seconds, and a port that no tunnel leads to. */
+    public List<Problem> problems() {
+        return problems(Instant.now());
+    }
+
+    synchronized List<Problem> problems(Instant now) {
         List<Problem> problems = new ArrayList<>();
-        Instant late = Instant.now().minus(TunnelledBackends.MISSING_AFTER);
+        applications.keySet().stream()
+                .filter(this::isAdminPort)
+                .forEach(refused -> problems.add(new Problem(
+                        "port " + refused,
+                        "is this backend's admin address, to which no tunnel leads: correct the application's port, or"
+                                + " change admin-address",
+                        announcedAt)));
+        Instant late = now.minus(TunnelledBackends.MISSING_AFTER);
         for (InetSocketAddress address : present.values()) {
             agent.outage(address)
                     .filter(outage -> outage.since().isBefore(late))

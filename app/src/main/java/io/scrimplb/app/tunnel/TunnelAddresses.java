@@ -93,7 +93,8 @@ final class TunnelAddresses {
     private static String describe(Claims rights) {
         return rights.unlimited()
                 ? ""
-                : rights.domains().stream().sorted().distinct().toList() + " " + rights.ports();
+                : rights.domains().stream().sorted().distinct().toList() + " " + rights.ports() + " "
+                        + rights.addresses();
     }
 
     private static InetAddress hash(String text) {

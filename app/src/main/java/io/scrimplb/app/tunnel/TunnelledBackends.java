@@ -96,7 +96,7 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
 
     @Override
     public synchronized void announced(Member member, Announcement announcement, MemberFacts facts) {
-        if (announcement.tunnel() == TunnelMode.OFF || closed) {
+        if (announcement.tunnel() == TunnelMode.OFF) {
             backends.remove(member.id());
             next.announced(member, announcement, facts);
             return;
@@ -104,10 +104,15 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
         TunnelledBackend backend =
                 backends.computeIfAbsent(member.id(), id -> new TunnelledBackend(member, announcement, facts));
         backend.announced(announcement, facts);
-        backend.address = addresses.of(member, facts.claims(), present());
+        Set<String> present = present();
+        backend.address = addresses.of(member, facts.claims(), present);
         backend.address.ifPresent(address -> hub.bind(member.id(), address));
         backend.tell(next);
-        if (timer == null) {
+        if (!present.contains(member.id())) {
+            // Its last word came after the view without it, and no other view has to follow.
+            backends.remove(member.id());
+        }
+        if (timer == null && !closed) {
             timer = Executors.newSingleThreadScheduledExecutor(task -> {
                 Thread thread = new Thread(task, "scrimp-tunnels");
                 thread.setDaemon(true);
@@ -117,7 +122,7 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
         }
     }
 
-    private synchronized void tick() {
+    synchronized void tick() {
         try {
             for (TunnelledBackend backend : backends.values()) {
                 if (backend.address.filter(hub::isOpen).isPresent()) {
@@ -143,8 +148,10 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
         if (!backend.path.isDue(isFailing(backend.path.isDirect() ? direct : tunnel, ports), System.nanoTime())) {
             return;
         }
+        // One start for all, so that a pause of this thread does not count against one way only.
+        long start = System.nanoTime();
         List<CompletableFuture<PathChoice.Sample>> samples = ports.stream()
-                .map(port -> time(direct, port).thenCombine(time(tunnel, port), PathChoice.Sample::new))
+                .map(port -> time(direct, port, start).thenCombine(time(tunnel, port, start), PathChoice.Sample::new))
                 .toList();
         backend.measuring = true;
         // Not on the event loop that has the last answer, which must not wait for the lock.
@@ -174,9 +181,8 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
         return ports.stream().anyMatch(port -> failing.contains(Endpoint.label(new InetSocketAddress(host, port))));
     }
 
-    private CompletableFuture<OptionalLong> time(InetAddress host, int port) {
+    private CompletableFuture<OptionalLong> time(InetAddress host, int port, long start) {
         CompletableFuture<OptionalLong> took = new CompletableFuture<>();
-        long start = System.nanoTime();
         proxy.reach(
                 new InetSocketAddress(host, port),
                 CONNECT,
@@ -205,7 +211,11 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
     }
 
     /** Backends that cannot be reached for want of a tunnel. */
-    public synchronized List<Problem> problems() {
+    public List<Problem> problems() {
+        return problems(Instant.now());
+    }
+
+    synchronized List<Problem> problems(Instant now) {
         List<Problem> problems = new ArrayList<>();
         for (TunnelledBackend backend : backends.values()) {
             Instant since = backend.downSince;
@@ -220,7 +230,7 @@ public final class TunnelledBackends implements MembershipEvents, AutoCloseable 
                                 + TunnelAddresses.MAX_BACKENDS + " tunnels, and " + TunnelAddresses.MAX_OF_ONE_TOKEN
                                 + " from join tokens that allow the same; stop other backends, and restart this one",
                         since));
-            } else if (since.plus(MISSING_AFTER).isBefore(Instant.now())) {
+            } else if (since.plus(MISSING_AFTER).isBefore(now)) {
                 problems.add(new Problem(
                         object, "is down, so its applications get no requests; scrimp status there says why", since));
             }

@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -313,5 +314,23 @@ class SecretsTest {
 
     private String file(String name, String text) throws IOException {
         return Files.writeString(directory.resolve(name), text + "\n").toString();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"on", "auto"})
+    void aTunnelNeedsASecretOrAToken(String mode) throws Exception {
+        Loading loading = backend().flags(new Overrides(List.of(), List.of(), Optional.empty(), Optional.of(mode)));
+
+        assertThat(loading.problems())
+                .singleElement()
+                .asString()
+                .contains("--tunnel", "needs cluster-secret or join-token");
+        assertThat(loading.with("SCRIMP_JOIN_TOKEN", TOKEN.reveal())
+                        .load()
+                        .config()
+                        .backend()
+                        .tunnel()
+                        .name())
+                .isEqualToIgnoringCase(mode);
     }
 }

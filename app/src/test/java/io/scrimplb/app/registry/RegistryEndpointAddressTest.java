@@ -230,4 +230,17 @@ class RegistryEndpointAddressTest {
                 .findFirst()
                 .orElse("none");
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theTunnelOfAnotherBackendIsRefusedWhateverTheRights(boolean secret) {
+        AddressRange all = new AddressRange(TestCluster.address("::"), 0);
+        cluster.joinBackends("web");
+        cluster.announceAt(
+                "web",
+                secret ? Claims.UNLIMITED : new Claims(List.of(), TOKEN.ports(), List.of(all)),
+                "100::1",
+                http("blog"));
+        assertRefused("the tunnel of another backend");
+    }
 }

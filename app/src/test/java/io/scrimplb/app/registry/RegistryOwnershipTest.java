@@ -402,4 +402,22 @@ class RegistryOwnershipTest {
         cluster.limited("new", EXAMPLE_COM, http("new", "shop.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 shop.example.com / new");
     }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void whatWasRefusedBeforeARestartIsRefusedAfterIt(boolean thiefLeaves) {
+        TestCluster running = new TestCluster();
+        running.limited("thief", new Claims(List.of("*.com"), List.of()), http("evil", "evil.example.com"));
+        running.limited("guest", EXAMPLE_COM, http("shop", "shop.example.com"));
+        running.limited("thief", new Claims(List.of("*.com"), List.of()), http("evil", "shop.example.com"));
+        if (thiefLeaves) {
+            running.leave("thief");
+        }
+        Registry restarted = running.restarted();
+        restarted.restore(running.registry.backendsToSave());
+
+        restarted.view(new TestCluster().currentView());
+
+        assertThat(restarted.spec().routes()).extracting(RouteSpec::upstream).containsExactly("shop");
+    }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.app.tunnel;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
@@ -85,5 +86,16 @@ final class TunnelAddressesTest {
         }
 
         assertThat(join("more", "more", Claims.UNLIMITED)).isEmpty();
+    }
+
+    @Test
+    void tokensThatDifferOnlyInTheirAddressesAreTwoOwners() {
+        AddressRange network = new AddressRange(member("", "").address().getAddress(), 32);
+        Optional<InetAddress> victim = join("victim", "pi", SHOP);
+        present.clear();
+
+        assertThat(join("thief", "pi", new Claims(SHOP.domains(), SHOP.ports(), List.of(network))))
+                .isPresent()
+                .isNotEqualTo(victim);
     }
 }

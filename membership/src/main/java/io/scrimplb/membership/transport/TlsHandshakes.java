@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.ssl.NotSslRecordException;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -114,7 +115,15 @@ final class TlsHandshakes implements AutoCloseable {
     }
 
     private static SslHandler handler(SSLEngine engine, Executor threads) {
-        SslHandler handler = new SslHandler(engine, threads);
+        SslHandler handler = new SslHandler(engine, threads) {
+            /** A step of the handshake may fail after the other side has gone. Netty would log that with its stack trace. */
+            @Override
+            public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) throws Exception {
+                if (!ctx.isRemoved()) {
+                    super.exceptionCaught(ctx, cause);
+                }
+            }
+        };
         // Connections limits the time until a connection is open, which includes the handshake.
         handler.setHandshakeTimeoutMillis(0);
         return handler;

@@ -12,6 +12,7 @@ import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.IpLiteral;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -63,6 +64,9 @@ class WireCodecTest {
                 new WireMessage.Unchanged(3),
                 new WireMessage.Announce(Announcement.NONE),
                 new WireMessage.Announce(announcement),
+                new WireMessage.Announce(new Announcement(4, null, List.of(sparse), true, TunnelMode.ON)),
+                new WireMessage.Knowledge(
+                        ID, new Announcement(4, null, List.of(sparse), false, TunnelMode.AUTO), seen(Claims.UNLIMITED)),
                 new WireMessage.Knowledge(ID, announcement, seen(Claims.UNLIMITED)),
                 new WireMessage.Knowledge(
                         ID,

@@ -27,7 +27,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class Dialer {
     /** The tunnels of a proxy. Its channels connect to a {@link TunnelAddress}. Thread-safe. */
-    public interface Tunnels extends ChannelFactory<Channel> {
+    public interface Tunnels {
+        /** A channel that is yet to be registered with the loop. */
+        Channel newChannel(Loop loop);
+
         /** Whether a tunnel leads to this host now. */
         boolean isOpen(InetAddress host);
     }
@@ -83,9 +86,7 @@ public final class Dialer {
             };
         }
         Tunnels through = tunnelsTo(dial.endpoint());
-        Bootstrap client = through == null
-                ? sockets(loop, dial.timeout())
-                : common(loop, dial.timeout()).channelFactory(through);
+        Bootstrap client = through == null ? sockets(loop, dial.timeout()) : streams(through, loop, dial.timeout());
         ChannelFuture connecting = client.handler(first).connect(dial.endpoint());
         loop.listen(connecting, done -> {
             loop.tick();
@@ -107,6 +108,11 @@ public final class Dialer {
                 .channel(api.client())
                 .option(ChannelOption.AUTO_CLOSE, false)
                 .option(ChannelOption.SO_RCVBUF, EventLoops.RECEIVE_BUFFER_BYTES);
+    }
+
+    private static Bootstrap streams(Tunnels through, Loop loop, Duration timeout) {
+        ChannelFactory<Channel> channels = () -> through.newChannel(loop);
+        return common(loop, timeout).channelFactory(channels);
     }
 
     private static Bootstrap common(Loop loop, Duration timeout) {

@@ -197,7 +197,7 @@ public final class Loop {
     }
 
     /** Bytes for a slow peer have to wait in memory. */
-    void waiting(int bytes) {
+    public void waiting(int bytes) {
         stalled.waiting(bytes);
     }
 

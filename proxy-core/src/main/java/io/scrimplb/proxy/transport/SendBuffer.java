@@ -134,9 +134,17 @@ public final class SendBuffer {
     /** Passes the content of the buffer to the channel, which sends it at its next flush. */
     private void spill(Channel to) {
         boolean open = pendingBytes(to) >= 0;
-        ByteBuf copy = buffer.isReadable() && open
-                ? to.alloc().directBuffer(buffer.readableBytes()).writeBytes(buffer)
-                : null;
+        ByteBuf copy;
+        try {
+            copy = buffer.isReadable() && open
+                    ? to.alloc().directBuffer(buffer.readableBytes()).writeBytes(buffer)
+                    : null;
+        } catch (OutOfMemoryError e) {
+            // The next channel must not get these bytes, and this one must not go on without them.
+            buffer.clear();
+            LingeringClose.reset(to);
+            throw e;
+        }
         // Cleared first, because the write runs handlers that may add more.
         buffer.clear();
         if (copy != null) {

@@ -136,7 +136,7 @@ final class AgentConnection extends TunnelConnection {
     }
 
     private void join(Http2Stream stream, Channel application) {
-        StreamChannel client = new StreamChannel((made, to) -> {
+        StreamChannel client = new StreamChannel(loop, 1, (made, to) -> {
             TunnelStream own = new TunnelStream(made, loop.executor());
             add(own, stream);
             writeHead(stream.id(), new DefaultHttp2Headers().status(CONNECTED), false);

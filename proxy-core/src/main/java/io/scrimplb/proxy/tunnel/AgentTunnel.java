@@ -9,6 +9,7 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
@@ -19,6 +20,8 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** The tunnel from a backend to one load balancer. Keeps its slots filled, one attempt at a time. Used on the thread of the tunnels. */
 final class AgentTunnel {
@@ -37,6 +40,8 @@ final class AgentTunnel {
     private static final long PAUSE_MILLIS = 50;
 
     private static final long LONGEST_PAUSE_MILLIS = 1_000;
+
+    private static final Logger log = LoggerFactory.getLogger(AgentTunnel.class);
 
     private final InetSocketAddress loadBalancer;
     private final Loop loop;
@@ -84,10 +89,18 @@ final class AgentTunnel {
         }
         TunnelAgent.Outage before = outage;
         outage = any ? null : new TunnelAgent.Outage(reason, before == null ? Instant.now() : before.since());
+        if (any != (before == null) && !stopped) {
+            log.info("the tunnel to {} is {}", Endpoint.label(loadBalancer), any ? "open" : "down; connecting again");
+        }
         if (empty >= 0 && !busy && !stopped) {
             busy = true;
             new Attempt(empty).begin();
         }
+    }
+
+    /** Differs by the address. Two addresses may lead to one load balancer, where their connections would replace each other for ever. */
+    private int numberOf(int slot) {
+        return Math.floorMod(loadBalancer.hashCode(), Integer.MAX_VALUE / slots.length) * slots.length + slot;
     }
 
     private final class Attempt extends ChannelInboundHandlerAdapter {
@@ -139,14 +152,18 @@ final class AgentTunnel {
                 return;
             }
             over = true;
-            slots[slot] = speaker.begin(ctx.channel(), slot, AgentTunnel.this::check);
-            ctx.channel().closeFuture().addListener(closed -> check());
-            ctx.fireChannelRead(message);
-            ctx.pipeline().remove(this);
-            reason = "the connection was lost";
-            pauseMillis = PAUSE_MILLIS;
-            // Also after a success, so that a connection that ends at once is not made again at full speed.
-            pause();
+            try {
+                slots[slot] = speaker.begin(ctx.channel(), numberOf(slot), AgentTunnel.this::check);
+                ctx.channel().closeFuture().addListener(closed -> check());
+                ctx.fireChannelRead(message);
+                ctx.pipeline().remove(this);
+                reason = "the connection was lost";
+                pauseMillis = PAUSE_MILLIS;
+            } finally {
+                // Also after a success, so that a connection that ends at once is not made again at full speed. And if
+                // there was no memory, or no attempt would follow.
+                pause();
+            }
         }
 
         @Override

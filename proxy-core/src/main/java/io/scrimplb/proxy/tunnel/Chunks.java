@@ -24,12 +24,14 @@ final class Chunks {
 
     /** Takes all bytes of others. */
     void take(Chunks others) {
-        for (ByteBuf next = others.poll(); next != null; next = others.poll()) {
+        // Removed only afterwards, so that each buffer has an owner if there is no memory to append it.
+        for (ByteBuf next = others.buffers.peek(); next != null; next = others.buffers.peek()) {
             if (append(next)) {
                 next.release();
             } else {
                 buffers.add(next);
             }
+            others.buffers.remove();
         }
     }
 
@@ -46,6 +48,14 @@ final class Chunks {
     @Nullable
     ByteBuf poll() {
         return buffers.poll();
+    }
+
+    int bytes() {
+        int sum = 0;
+        for (ByteBuf buffer : buffers) {
+            sum += buffer.readableBytes();
+        }
+        return sum;
     }
 
     boolean isEmpty() {

@@ -15,8 +15,15 @@ final class HubConnection extends TunnelConnection {
     /** From this stream id on, the backend is asked for another connection, long before the ids run out. */
     private static final int MANY_STREAMS = 1 << 30;
 
+    /**
+     * Pings and settings that a backend may send at once. Each tick allows one more, which is far more than it needs. Their answers wait in
+     * memory if it does not read.
+     */
+    static final int MAX_QUESTIONS = 32;
+
     private final Consumer<HubConnection> changed;
-    private int slot = -1;
+    private long slot = -1;
+    private int questions;
     private boolean retired;
 
     /** @param changed is told when the connection is ready, and when it takes no new streams any more */
@@ -26,7 +33,7 @@ final class HubConnection extends TunnelConnection {
     }
 
     /** Which connection of its backend this is; -1 before it has said so. */
-    int slot() {
+    long slot() {
         return slot;
     }
 
@@ -74,20 +81,33 @@ final class HubConnection extends TunnelConnection {
     @Override
     void tick() {
         super.tick();
+        questions = Math.max(0, questions - 1);
         if (retired && streams().isEmpty()) {
             channel.close();
         }
     }
 
     @Override
+    void pinged() {
+        asked();
+    }
+
+    private void asked() {
+        if (++questions > MAX_QUESTIONS) {
+            cut();
+        }
+    }
+
+    @Override
     void settings(Http2Settings theirs) {
+        asked();
         if (slot < 0) {
             Long said = theirs.get(SLOT_SETTING);
-            if (said == null || said < 0 || said >= SLOTS) {
+            if (said == null) {
                 cut();
                 return;
             }
-            slot = said.intValue();
+            slot = said;
             changed.accept(this);
         }
     }

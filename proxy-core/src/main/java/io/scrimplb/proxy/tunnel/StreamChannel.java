@@ -13,6 +13,7 @@ import io.netty.channel.DefaultChannelConfig;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -38,7 +39,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
 
     private final Options options = new Options();
     private final BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener;
-    private final Chunks unread = new Chunks();
+    private final Backlog unread;
     private volatile boolean open = true;
     private volatile boolean connected;
     private @Nullable TunnelStream stream;
@@ -59,10 +60,14 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
     private boolean inputShutdown;
     private boolean outputShutdown;
 
-    /** @param opener begins to open the stream when the channel connects. Called on the channel's event loop */
-    StreamChannel(BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
+    /**
+     * @param unreadWeight an unread byte counts as so many that are held
+     * @param opener begins to open the stream when the channel connects. Called on the channel's event loop
+     */
+    StreamChannel(Loop loop, int unreadWeight, BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
         super(null);
         this.opener = opener;
+        this.unread = new Backlog(loop, unreadWeight, this::cutOff);
     }
 
     // ---- what the other half reports
@@ -81,12 +86,20 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
     }
 
     void received(Chunks bytes) {
-        if (open) {
-            unread.take(bytes);
-            deliver();
-        } else {
+        if (!open) {
             bytes.release();
+            return;
         }
+        int count = bytes.bytes();
+        try {
+            unread.take(bytes);
+        } catch (OutOfMemoryError e) {
+            // What follows must not be read as if nothing were missing.
+            bytes.release();
+            cutOff();
+        }
+        deliver();
+        unread.keepRest(count);
     }
 
     void inputEnded() {
@@ -112,6 +125,11 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
             unread.release();
         }
         deliver();
+    }
+
+    private void cutOff() {
+        options.resets = true;
+        streamClosed(new TunnelException("too many bytes wait in its tunnel"), true);
     }
 
     /** So many buffers were sent, or will never be. */

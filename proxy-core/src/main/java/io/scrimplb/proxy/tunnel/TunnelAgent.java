@@ -15,6 +15,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -104,6 +105,11 @@ public final class TunnelAgent implements AutoCloseable {
                         .mapToLong(connection -> connection.codec.connection().numActiveStreams())
                         .sum()
                 > maxStreams;
+    }
+
+    /** The thread of the tunnels, so that a watchdog can check it. */
+    public Executor thread() {
+        return loop.executor();
     }
 
     /** Why the tunnel to a load balancer is down. Empty if it is open, or not wanted. */

@@ -8,6 +8,7 @@ import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2ConnectionDecoder;
 import io.netty.handler.codec.http2.Http2ConnectionEncoder;
 import io.netty.handler.codec.http2.Http2ConnectionHandler;
+import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2Settings;
@@ -48,6 +49,19 @@ final class TunnelCodec extends Http2ConnectionHandler {
             ChannelHandlerContext context, boolean outbound, Throwable cause, Http2Exception fault) {
         context.fireExceptionCaught(cause);
         LingeringClose.reset(context.channel());
+    }
+
+    /**
+     * Frames of a stream that was reset are still on their way. Netty would answer each with another reset, which a backend that does not
+     * read could pile up. Only a stream that a backend refuses to begin needs the answer.
+     */
+    @Override
+    protected void onStreamError(
+            ChannelHandlerContext context, boolean outbound, Throwable cause, Http2Exception.StreamException fault) {
+        boolean refused = connection().isServer() && fault.error() != Http2Error.STREAM_CLOSED;
+        if (refused || connection().stream(fault.streamId()) != null) {
+            super.onStreamError(context, outbound, cause, fault);
+        }
     }
 
     private static final class Builder extends AbstractHttp2ConnectionHandlerBuilder<TunnelCodec, Builder> {

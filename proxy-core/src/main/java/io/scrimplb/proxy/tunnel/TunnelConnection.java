@@ -2,6 +2,7 @@ package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -33,8 +34,8 @@ abstract class TunnelConnection {
     static final int MAX_STREAMS = 2_048;
 
     /**
-     * The setting in which a backend says which of its connections this is, so that a new one replaces the right one. From the range
-     * for experiments (RFC 7540, 11.3).
+     * The setting in which a backend says which of its connections this is, by any number, so that a new one replaces the right one.
+     * From the range for experiments (RFC 7540, 11.3).
      */
     static final char SLOT_SETTING = 0xf5c0;
 
@@ -49,6 +50,9 @@ abstract class TunnelConnection {
 
     /** After this silence, the connection and what it carries is given up. */
     private static final int DEAD_TICKS = 30;
+
+    /** The same if the other side talks, but does not read. Longer, since a ping may wait behind much data on a slow line. */
+    static final int UNREAD_TICKS = 240;
 
     /** Far more than the windows of all streams together, so that stalled streams never hold up the others. */
     private static final int CONNECTION_WINDOW_BYTES = 1 << 30;
@@ -67,6 +71,11 @@ abstract class TunnelConnection {
     private long recentBytes;
     private int ticks;
     private int silentTicks;
+
+    /** When the last ping was written. */
+    private int pingedAtTicks;
+
+    private boolean pingWaits;
     private boolean flushScheduled;
 
     /**
@@ -103,6 +112,9 @@ abstract class TunnelConnection {
 
     /** The other side has sent settings. */
     abstract void settings(Http2Settings theirs);
+
+    /** The other side has sent a ping, which is answered already. */
+    void pinged() {}
 
     /** The other side has sent the head of a request or of a response. */
     abstract void head(int streamId, Http2Headers head);
@@ -205,16 +217,21 @@ abstract class TunnelConnection {
     /** Called every {@link #TICK_MILLIS}. */
     void tick() {
         recentBytes /= 2;
-        if (++silentTicks >= DEAD_TICKS) {
+        ticks++;
+        if (++silentTicks >= DEAD_TICKS || (pingWaits && ticks - pingedAtTicks >= UNREAD_TICKS)) {
             cut();
-        } else if (++ticks % pingTicks == 0) {
+        } else if (ticks % pingTicks == 0 && !pingWaits) {
             ping();
         }
     }
 
     /** Also keeps a NAT from forgetting the connection. */
     private void ping() {
-        codec.encoder().writePing(context, false, System.nanoTime(), context.newPromise());
+        pingWaits = true;
+        pingedAtTicks = ticks;
+        codec.encoder()
+                .writePing(context, false, System.nanoTime(), context.newPromise())
+                .addListener(sent -> pingWaits = false);
         flushSoon();
     }
 
@@ -222,12 +239,21 @@ abstract class TunnelConnection {
         @Override
         public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean ends) {
             TunnelStream stream = streams.get(streamId);
-            if (stream == null || !stream.isConnected()) {
+            if (stream == null || !stream.isConnected() || stream.isClosed()) {
                 return data.readableBytes() + padding;
             }
             recentBytes += data.readableBytes();
-            if (data.isReadable() && stream.received(data, ctx.alloc())) {
-                withNewBytes.add(stream);
+            int length = data.readableBytes();
+            try {
+                // Not pooled: a pool would keep what stalled streams once took, and lack it for everything else.
+                if (length > 0 && stream.received(data, UnpooledByteBufAllocator.DEFAULT)) {
+                    withNewBytes.add(stream);
+                }
+            } catch (OutOfMemoryError e) {
+                // Only this stream fails, not all that share its connection.
+                stream.ended(new TunnelException("there is no memory for its bytes"), true);
+                abort(codec.connection().stream(streamId));
+                return length + padding;
             }
             if (ends) {
                 stream.inputEnded();
@@ -259,6 +285,11 @@ abstract class TunnelConnection {
         @Override
         public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings theirs) {
             settings(theirs);
+        }
+
+        @Override
+        public void onPingRead(ChannelHandlerContext ctx, long data) {
+            pinged();
         }
 
         @Override

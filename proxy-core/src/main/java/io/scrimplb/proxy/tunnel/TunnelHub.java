@@ -6,9 +6,11 @@ import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.SocketApi;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -28,11 +30,18 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     /** Connections of backends that have no address yet, because their announcement is on its way. The oldest makes room. */
     static final int MAX_EARLY = 128;
 
-    private static final long EARLY_SECONDS = 5;
+    /**
+     * A byte that a stream has not read counts as so many. More is taken than anybody counts: by bytes between the threads, and by gaps in
+     * the pool to which short pieces are copied. If memory runs out, a tunnel fails with all its streams.
+     */
+    static final int UNREAD_WEIGHT = 3;
+
+    private static final Duration EARLY = Duration.ofSeconds(5);
 
     /** Between two looks for tunnels that belong to nobody. */
     private static final long SWEEP_SECONDS = 30;
 
+    private final Duration earlyLimit;
     private final Map<InetAddress, HubTunnel> tunnels = new ConcurrentHashMap<>();
 
     // For the thread of the tunnels.
@@ -45,6 +54,15 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
 
     /** Guarded by this. */
     private boolean closed;
+
+    public TunnelHub() {
+        this(EARLY);
+    }
+
+    /** @param earlyLimit how long a connection waits for its backend's address */
+    TunnelHub(Duration earlyLimit) {
+        this.earlyLimit = earlyLimit;
+    }
 
     /**
      * Gives a backend an address. If another one had it, that one loses its tunnel.
@@ -108,7 +126,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
             dropEarly(early.keySet().iterator().next());
         }
         early.put(channel, backend);
-        var deadline = loop().schedule(() -> dropEarly(channel), EARLY_SECONDS, TimeUnit.SECONDS);
+        var deadline = loop().schedule(() -> dropEarly(channel), earlyLimit.toMillis(), TimeUnit.MILLISECONDS);
         channel.closeFuture().addListener(done -> {
             deadline.cancel(false);
             early.remove(channel);
@@ -138,8 +156,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     @Override
-    public Channel newChannel() {
-        return new StreamChannel(this::open);
+    public Channel newChannel(Loop loop) {
+        return new StreamChannel(loop, UNREAD_WEIGHT, this::open);
     }
 
     private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint) {
@@ -150,8 +168,13 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
 
     @Override
     public boolean isOpen(InetAddress host) {
+        return ready(host) > 0;
+    }
+
+    /** Number of connections to a host that take new streams. */
+    int ready(InetAddress host) {
         HubTunnel tunnel = tunnels.get(host);
-        return tunnel != null && tunnel.ready() > 0;
+        return tunnel == null ? 0 : tunnel.ready();
     }
 
     /** The real address from which the tunnel to a host comes: its own, or that of a NAT. Empty while it is down. */

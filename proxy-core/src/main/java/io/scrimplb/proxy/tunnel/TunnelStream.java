@@ -56,7 +56,8 @@ final class TunnelStream {
     void read(int bytes) {
         run(tunnels, () -> {
             Place at = place;
-            if (at != null && !closed) {
+            // After its release, the window would take from the budget what nobody gives back.
+            if (at != null && !closed && !released) {
                 int more = at.window().read(bytes, at.connection().roundTripNanos(), System.nanoTime());
                 at.connection().consume(at.stream(), bytes, more);
             }

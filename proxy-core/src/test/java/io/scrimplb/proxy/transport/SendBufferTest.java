@@ -2,8 +2,10 @@ package io.scrimplb.proxy.transport;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
@@ -226,5 +228,25 @@ class SendBufferTest {
 
         assertThat(sent(closed)).isEmpty();
         assertThat(sent(open)).isEqualTo("for the open one");
+    }
+
+    @Test
+    void bytesForWhichThereIsNoMemoryEndTheirChannelAndReachNoOther() {
+        EmbeddedChannel unlucky = new EmbeddedChannel();
+        EmbeddedChannel next = new EmbeddedChannel();
+        unlucky.config().setAllocator(new PooledByteBufAllocator(true) {
+            @Override
+            public ByteBuf directBuffer(int bytes) {
+                throw new OutOfMemoryError("for the test");
+            }
+        });
+        put(unlucky, "secret");
+
+        assertThatThrownBy(() -> sending.flush(unlucky)).isInstanceOf(OutOfMemoryError.class);
+        put(next, "own");
+        sending.flush(next);
+
+        assertThat(sent(next)).isEqualTo("own");
+        assertThat(unlucky.isOpen()).isFalse();
     }
 }

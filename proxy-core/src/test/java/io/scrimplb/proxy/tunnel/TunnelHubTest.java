@@ -1,16 +1,31 @@
 package io.scrimplb.proxy.tunnel;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.scrimplb.proxy.transport.Dial;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.transport.Swept;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -20,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 final class TunnelHubTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 
-    private final TunnelHub hub = new TunnelHub();
+    private final TunnelHub hub = new TunnelHub(Duration.ofHours(1));
     private final TestTunnel tunnel = new TestTunnel(hub);
     private final List<Socket> sockets = new ArrayList<>();
 
@@ -44,19 +59,16 @@ final class TunnelHubTest {
     void connectionsOfUnknownBackendsAreLimited() throws IOException {
         connect(TunnelHub.MAX_EARLY + 20);
 
-        // Sooner than their time is over.
-        await().atMost(Duration.ofSeconds(4)).until(() -> tunnel.connections() <= TunnelHub.MAX_EARLY);
+        await().atMost(PATIENCE).until(() -> tunnel.connections() == TunnelHub.MAX_EARLY);
     }
 
     @Test
-    void aConnectionMayComeBeforeTheAnnouncement() {
-        tunnel.startBackend();
-        await().atMost(PATIENCE).until(() -> tunnel.made() > 0);
-        assertThat(hub.isOpen(TestTunnel.HOST)).isFalse();
+    void aConnectionMayComeBeforeTheAnnouncement() throws IOException {
+        connect(1);
 
         tunnel.bind();
 
-        tunnel.awaitOpen();
+        assertThat(sockets.get(0).getInputStream().readNBytes(3)).asString().isEqualTo("PRI");
     }
 
     @Test
@@ -97,5 +109,53 @@ final class TunnelHubTest {
         }
         assertThat(buffers).isLessThan(10);
         assertThat(capacity).isLessThanOrEqualTo(StreamWindow.FIRST_BYTES / 2);
+    }
+
+    @Test
+    void twoAddressesOfOneLoadBalancerDoNotReplaceEachOthersConnections() throws IOException {
+        tunnel.bind();
+        try (TestTunnel second = new TestTunnel(hub)) {
+            tunnel.startBackend().follow(Set.of(tunnel.port(), second.port()));
+
+            await().atMost(PATIENCE).until(() -> hub.ready(TestTunnel.HOST) == 2 * TunnelConnection.SLOTS);
+        }
+    }
+
+    @Test
+    void bytesThatNobodyReadsCountAsHeldAndCanBeCutOff() throws Exception {
+        tunnel.bind();
+        tunnel.startBackend();
+        CompletableFuture<Throwable> failure = new CompletableFuture<>();
+        ChannelHandler stalled = new ChannelInboundHandlerAdapter() {
+            @Override
+            public void handlerAdded(ChannelHandlerContext ctx) {
+                ctx.channel().config().setAutoRead(false);
+            }
+
+            @Override
+            public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                failure.complete(cause);
+            }
+        };
+        try (EventLoops loops = EventLoops.single(SocketApi.NIO);
+                ServerSocket application = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            application.setSoTimeout((int) PATIENCE.toMillis());
+            Loop loop = loops.loops().get(0);
+            loops.dialer().use(hub);
+            Dial dial =
+                    new Dial(tunnel.announce((InetSocketAddress) application.getLocalSocketAddress()), PATIENCE, null);
+            loops.dialer().connect(loop, dial, stalled, failure::complete);
+            Socket accepted = application.accept();
+            sockets.add(accepted);
+            accepted.setSoTimeout((int) PATIENCE.toMillis());
+
+            accepted.getOutputStream().write(new byte[20_000]);
+            await().atMost(PATIENCE).until(() -> loops.held().bytes() == TunnelHub.UNREAD_WEIGHT * 20_000);
+            loop.executor().execute(() -> loop.forEachSwept(Swept::cutOff));
+
+            assertThat(failure.get()).hasMessageContaining("too many bytes");
+            assertThatThrownBy(() -> accepted.getInputStream().read()).isInstanceOf(SocketException.class);
+            await().atMost(PATIENCE).until(() -> loops.held().bytes() == 0);
+        }
     }
 }
