@@ -9,9 +9,26 @@ import java.net.ConnectException;
 public final class TunnelException extends ConnectException {
     private static final long serialVersionUID = 1L;
 
+    private final boolean missing;
+
     /** @param reason in a few words, for the log */
     public TunnelException(String reason) {
+        this(reason, false);
+    }
+
+    private TunnelException(String reason, boolean missing) {
         super(reason);
+        this.missing = missing;
+    }
+
+    /** The tunnel itself is missing, and its backend probably connects again soon. */
+    public static TunnelException missing(String reason) {
+        return new TunnelException(reason, true);
+    }
+
+    /** Whether a failure is one of {@link #missing}. */
+    public static boolean isMissing(Throwable cause) {
+        return cause instanceof TunnelException tunnel && tunnel.missing;
     }
 
     @Override

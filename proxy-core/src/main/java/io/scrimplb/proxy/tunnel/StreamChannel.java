@@ -320,7 +320,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
     private IOException late() {
         return stream != null && stream.hasBegun()
                 ? new ConnectTimeoutException("no answer through the tunnel")
-                : new TunnelException("its tunnel is down");
+                : TunnelException.missing("its tunnel is down");
     }
 
     @Override

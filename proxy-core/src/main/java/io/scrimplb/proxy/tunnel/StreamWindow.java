@@ -36,6 +36,7 @@ final class StreamWindow {
     private int bytes = FIRST_BYTES;
     private int readBytes;
     private long sinceNanos;
+    private boolean closed;
 
     StreamWindow(Budget budget, long nowNanos) {
         this.budget = budget;
@@ -45,7 +46,7 @@ final class StreamWindow {
     /** Some bytes were read. Returns by how many the window grows. */
     int read(int count, long roundTripNanos, long nowNanos) {
         readBytes += count;
-        if (readBytes < bytes) {
+        if (readBytes < bytes || closed) {
             return 0;
         }
         boolean limits = nowNanos - sinceNanos < 2 * (roundTripNanos + THREADS_NANOS);
@@ -63,6 +64,7 @@ final class StreamWindow {
 
     /** Nothing of the stream is in memory any more. May be called repeatedly. */
     void close() {
+        closed = true;
         budget.leftBytes += bytes - FIRST_BYTES;
         bytes = FIRST_BYTES;
     }

@@ -99,7 +99,7 @@ abstract class TunnelConnection {
             public void onStreamClosed(Http2Stream stream) {
                 TunnelStream gone = streams.remove(stream.id());
                 if (gone != null) {
-                    gone.ended(new TunnelException("its tunnel was lost"), false);
+                    gone.ended(TunnelException.missing("its tunnel was lost"), false);
                 }
             }
         });

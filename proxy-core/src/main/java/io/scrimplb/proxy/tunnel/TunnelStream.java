@@ -56,8 +56,7 @@ final class TunnelStream {
     void read(int bytes) {
         run(tunnels, () -> {
             Place at = place;
-            // After its release, the window would take from the budget what nobody gives back.
-            if (at != null && !closed && !released) {
+            if (at != null && !closed) {
                 int more = at.window().read(bytes, at.connection().roundTripNanos(), System.nanoTime());
                 at.connection().consume(at.stream(), bytes, more);
             }

@@ -9,6 +9,7 @@ import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,7 +54,8 @@ public final class Attempt {
     /** Whether the request has had its turn in the queue. */
     private boolean hasQueued;
 
-    private boolean childExpectsEndpoint;
+    /** Whether a child has said that it has an endpoint soon, or a tunnel is missing. */
+    private boolean endpointExpected;
 
     private final SentRequest sent = new SentRequest();
 
@@ -119,7 +121,7 @@ public final class Attempt {
     public boolean mayHelpToWait() {
         return upstream != null
                 && !sent.isUnanswered()
-                && (childExpectsEndpoint || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
+                && (endpointExpected || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
     }
 
     /** Whether an endpoint got the request and did not answer it. */
@@ -134,7 +136,7 @@ public final class Attempt {
      * @param soon whether the child expects to have an endpoint soon
      */
     public void declined(boolean soon) {
-        childExpectsEndpoint |= soon;
+        endpointExpected |= soon;
         end(Outcome.ABANDONED, false);
     }
 
@@ -324,6 +326,7 @@ public final class Attempt {
     public void connectFailed(Endpoint endpoint, Throwable cause) {
         boolean tls = cause instanceof EndpointTlsException;
         boolean blamed = tls || ConnectFailures.blameEndpoint(cause);
+        endpointExpected |= TunnelException.isMissing(cause);
         if (blamed) {
             endpoint.state().counters().failed(loop.index(), loop.now());
             learn(
@@ -401,7 +404,7 @@ public final class Attempt {
         place = null;
         client = null;
         hasQueued = false;
-        childExpectsEndpoint = false;
+        endpointExpected = false;
         sent.reset();
     }
 }

@@ -20,6 +20,7 @@ import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
 import java.io.IOException;
@@ -151,6 +152,20 @@ final class TunnelTest {
         proxy.swap(SpecBuilder.webTo(named("home")).connect(PATIENCE));
         RawClient client = proxy.client().head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 0");
         await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == 1);
+
+        tunnel.startBackend();
+
+        assertThat(client.response().text()).isEqualTo("home");
+    }
+
+    /** Also at a load balancer that has just started, and has never had a connection to the endpoint. */
+    @Test
+    void aRequestThatHasWaitedInVainForTheTunnelWaitsInTheQueue() throws Exception {
+        proxy.swap(SpecBuilder.webTo(named("home"))
+                .connect(Duration.ofMillis(100))
+                .queue(new QueueSpec(Integer.MAX_VALUE, 1, PATIENCE)));
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        assertThat(client.silentFor(Duration.ofSeconds(1))).isTrue();
 
         tunnel.startBackend();
 

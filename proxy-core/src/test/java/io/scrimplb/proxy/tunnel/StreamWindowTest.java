@@ -49,4 +49,14 @@ final class StreamWindowTest {
 
         assertThat(read(new StreamWindow(budget, now), ROUND_TRIP)).isGreaterThan(StreamWindow.FIRST_BYTES);
     }
+
+    /** The last read of a stream may be reported after its end. Nobody would give that growth back. */
+    @Test
+    void aClosedWindowTakesNothingFromTheBudget() {
+        StreamWindow window = new StreamWindow(new StreamWindow.Budget(StreamWindow.MAX_BYTES), 0);
+
+        window.close();
+
+        assertThat(window.read(StreamWindow.FIRST_BYTES, 0, 0)).isZero();
+    }
 }
