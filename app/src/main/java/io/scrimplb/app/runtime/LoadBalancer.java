@@ -402,6 +402,7 @@ public final class LoadBalancer implements RunningRole {
     public Map<String, Executor> threads() {
         Map<String, Executor> threads = released ? new HashMap<>() : cluster.threads();
         ClusterSetup.number(proxy.threads(), "event loop", threads);
+        threads.put("the tunnels", proxy.tunnels().thread());
         if (!released) {
             threads.put("the control thread", control::execute);
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.upstream;
 
+import io.scrimplb.proxy.transport.TunnelException;
 import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.RequestView;
@@ -42,8 +43,8 @@ public final class Attempt {
     private long begunNanos;
     private int status;
 
-    /** Whether a child in a tree has given the request back, and expects to have an endpoint soon. */
-    private boolean childExpectsEndpoint;
+    /** Whether a child in a tree has said that it has an endpoint soon, or a tunnel is missing. */
+    private boolean endpointExpected;
 
     /** @param trials gets the endpoints that are put aside */
     public Attempt(Loop loop, EndpointTrials trials) {
@@ -95,7 +96,7 @@ public final class Attempt {
     public boolean mayHelpToWait() {
         return upstream != null
                 && !sent.isUnanswered()
-                && (childExpectsEndpoint || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
+                && (endpointExpected || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
     }
 
     /** Whether an endpoint got the request and did not answer it. */
@@ -277,6 +278,7 @@ public final class Attempt {
      * fix it.
      */
     public void connectFailed(Endpoint endpoint, Throwable cause) {
+        endpointExpected |= TunnelException.isMissing(cause);
         boolean tls = cause instanceof EndpointTlsException;
         boolean blamed = tls || ConnectFailures.blameEndpoint(cause);
         if (blamed) {
@@ -318,7 +320,7 @@ public final class Attempt {
      * @param soon whether the child expects to have an endpoint soon
      */
     public void declined(boolean soon) {
-        childExpectsEndpoint |= soon;
+        endpointExpected |= soon;
         end(Outcome.ABANDONED, false);
     }
 
@@ -364,7 +366,7 @@ public final class Attempt {
         wait.reset();
         pick.reset();
         upstream = null;
-        childExpectsEndpoint = false;
+        endpointExpected = false;
         sent.reset();
     }
 }
