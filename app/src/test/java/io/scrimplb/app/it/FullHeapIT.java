@@ -184,7 +184,8 @@ class FullHeapIT {
         load.close();
 
         long megabytes = (residentKilobytes(balancer.process()) + residentKilobytes(backend)) / 1024;
-        Figures.tell("a load balancer and a backend after " + seconds + " s", rate + " requests/s, " + megabytes + " MB");
+        Figures.tell(
+                "a load balancer and a backend after " + seconds + " s", rate + " requests/s, " + megabytes + " MB");
         assertThat(load.failures()).isEmpty();
         assertThat(megabytes).isLessThan(192);
         assertThat(said(FULL)).isFalse();

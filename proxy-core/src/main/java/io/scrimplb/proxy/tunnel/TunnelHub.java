@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tunnel;
 
-import java.util.concurrent.Executor;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.spec.TunnelAddress;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;

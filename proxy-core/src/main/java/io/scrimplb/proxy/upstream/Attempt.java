@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.upstream;
 
-import io.scrimplb.proxy.transport.TunnelException;
 import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.RequestView;
@@ -9,6 +8,7 @@ import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetAddress;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
