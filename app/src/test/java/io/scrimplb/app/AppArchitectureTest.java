@@ -34,6 +34,8 @@ final class AppArchitectureTest {
             "doctor",
             "fleet",
             "alert",
+            "orchestrator.actuator",
+            "orchestrator",
             "api",
             "console",
             "watchdog",

@@ -95,6 +95,7 @@ final class ScrimpProgram {
         Map<String, Supplier<CommandSpec>> commands = new LinkedHashMap<>();
         commands.put("lb", () -> new LbCommand(context).spec());
         commands.put("backend", () -> new BackendCommand(context).spec());
+        commands.put("orchestrator", () -> new OrchestratorCommand(context).spec());
         commands.put("demo", () -> new DemoCommand(context).spec());
         commands.put("validate", () -> new ValidateCommand(context).spec());
         commands.put(

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * group of this process, and the applications run in others. There, and in {@code MemFree}, the page cache counts as
  * used memory, although the kernel gives it back to applications. Not thread-safe.
  */
-final class HostLoadMeter {
+public final class HostLoadMeter {
     private static final Pattern CPU = Pattern.compile("cpu +([0-9 ]+)");
     private static final Pattern CORE = Pattern.compile("(?m)^cpu[0-9]");
     private static final Pattern TOTAL = Pattern.compile("(?m)^MemTotal: +([0-9]+) kB");
@@ -39,7 +39,7 @@ final class HostLoadMeter {
     private long busyBefore;
     private long allBefore;
 
-    HostLoadMeter() {
+    public HostLoadMeter() {
         this(Path.of("/proc"));
     }
 
@@ -62,7 +62,7 @@ final class HostLoadMeter {
     }
 
     /** The load since the last call; empty for the first call. */
-    Optional<HostLoad> measure() {
+    public Optional<HostLoad> measure() {
         double cpu = cpu();
         long[] bytes = memory();
         return Double.isNaN(cpu) || cpu < 0

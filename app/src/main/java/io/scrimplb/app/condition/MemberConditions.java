@@ -13,6 +13,7 @@ import io.scrimplb.proxy.endpoint.EndpointLoad;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -45,6 +46,9 @@ public final class MemberConditions implements MembershipEvents {
     /** Grows with each request to drain, so that only the last one is followed. By id of the backend. */
     private final Map<String, Integer> turns = new HashMap<>();
 
+    /** Ids of the backends that the orchestrator removes. */
+    private final Set<String> retired = new HashSet<>();
+
     /**
      * @param endpoints of the proxy
      * @param answers gets an answer for a backend's id; must not block
@@ -65,10 +69,24 @@ public final class MemberConditions implements MembershipEvents {
         }
     }
 
+    /** Drains a backend as if it had asked for it, until it leaves the cluster. Idempotent. */
+    public synchronized void retire(Member backend) {
+        if (retired.add(backend.id())) {
+            BackendCondition silent = new BackendCondition(Optional.empty(), Set.of(), Optional.empty());
+            conditionChanged(backend, conditions.getOrDefault(backend.id(), silent));
+        }
+    }
+
+    /** The load that a backend has told last. */
+    public synchronized Optional<HostLoad> hostLoad(String id) {
+        return Optional.ofNullable(conditions.get(id)).flatMap(BackendCondition::load);
+    }
+
     /** Forgets what members said that left the cluster. */
     @Override
     public synchronized void viewChanged(ClusterView view) {
         conditions.keySet().removeIf(id -> view.member(id).isEmpty());
+        retired.removeIf(id -> view.member(id).isEmpty());
         turns.keySet().removeIf(id -> view.member(id).isEmpty());
     }
 
@@ -92,7 +110,7 @@ public final class MemberConditions implements MembershipEvents {
         endpoints.put(
                 handle,
                 new MemberReport(
-                        condition.drain().map(DrainRequest::leaving).orElse(false),
+                        retired.contains(id) || condition.drain().map(DrainRequest::leaving).orElse(false),
                         condition.drain().map(DrainRequest::applications).orElse(Set.of()),
                         condition.notReady(),
                         condition.load().map(MemberConditions::load).orElse(null)));

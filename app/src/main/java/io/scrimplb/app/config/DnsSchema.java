@@ -52,7 +52,7 @@ final class DnsSchema {
         }
     });
 
-    private static final ScalarType<String> BEARER = new ScalarType<>("text", text -> {
+    static final ScalarType<String> BEARER = new ScalarType<>("text", text -> {
         if (!text.matches("[!-~]+")) {
             throw new BadValueException("must be a token without spaces or line breaks");
         }

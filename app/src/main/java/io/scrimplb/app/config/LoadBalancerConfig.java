@@ -43,7 +43,8 @@ public record LoadBalancerConfig(
         Optional<VirtualIpConfig> virtualIp,
         AlertConfig alerts,
         StoreConfig store,
-        Optional<ParentsConfig> parents) {
+        Optional<ParentsConfig> parents,
+        Optional<OrchestratorConfig> orchestrator) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);

@@ -263,6 +263,7 @@ final class LoadBalancerSchema {
                 ALERTS,
                 DnsSchema.DNS,
                 VirtualIpSchema.VIRTUAL_IP,
+                OrchestratorSchema.ORCHESTRATOR,
                 StoreSchema.STORE,
                 PARENTS,
                 GENERATOR,
@@ -334,7 +335,8 @@ final class LoadBalancerSchema {
                 values.find(VirtualIpSchema.VIRTUAL_IP).map(VirtualIpSchema::toConfig),
                 AlertSchema.toConfig(values.need(ALERTS)),
                 StoreSchema.toConfig(values.need(StoreSchema.STORE)),
-                values.find(PARENTS).map(parents -> ParentsSchema.toConfig(parents, root)));
+                values.find(PARENTS).map(parents -> ParentsSchema.toConfig(parents, root)),
+                values.find(OrchestratorSchema.ORCHESTRATOR).map(OrchestratorSchema::toConfig));
     }
 
     private static TlsConfig tls(Values values) {

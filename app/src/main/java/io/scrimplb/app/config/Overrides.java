@@ -22,9 +22,10 @@ import java.util.Optional;
  * @param applications added to those of the file; replaces an application with the same name
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
+ * @param onlyOrchestrator whether the load balancer is never handed out to clients
  */
 public record Overrides(
-        List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel) {
+        List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel, boolean onlyOrchestrator) {
     /** No flags. */
     public static final Overrides NONE = new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty());
 
@@ -36,6 +37,17 @@ public record Overrides(
     public Overrides {
         join = List.copyOf(join);
         applications = List.copyOf(applications);
+    }
+
+    /** For any command but {@code orchestrator}. */
+    public Overrides(
+            List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel) {
+        this(join, applications, adminAddress, tunnel, false);
+    }
+
+    /** The same flags for the command {@code orchestrator}. */
+    public Overrides forOrchestrator() {
+        return new Overrides(join, applications, adminAddress, tunnel, true);
     }
 
     /**
@@ -71,6 +83,11 @@ public record Overrides(
             values.put(
                     ScrimpSchema.PROVIDER_CONFIG.name(),
                     Mapping.of(JOIN, Map.of(ProviderSchema.ADDRESSES.name(), addresses)));
+        }
+        if (onlyOrchestrator) {
+            ValueOrigin origin = new ValueOrigin.Flag("orchestrator");
+            Mapping dns = Mapping.of(origin, Map.of(DnsSchema.HAND_OUT.name(), Scalar.of(origin, "false")));
+            values.put(ScrimpSchema.LOAD_BALANCER_CONFIG.name(), Mapping.of(origin, Map.of(DnsSchema.DNS.name(), dns)));
         }
         Map<String, ConfigNode> backend = new LinkedHashMap<>();
         if (!applications.isEmpty()) {

@@ -20,7 +20,7 @@ import org.postgresql.PGConnection;
  * older load balancers go on using it during an upgrade.
  */
 public final class Migrations {
-    private static final List<String> SCRIPTS = List.of("001-configuration.sql");
+    private static final List<String> SCRIPTS = List.of("001-configuration.sql", "002-orchestrator.sql");
 
     /** The version of the schema that this program makes. */
     public static final int LATEST = SCRIPTS.size();

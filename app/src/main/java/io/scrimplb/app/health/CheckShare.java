@@ -2,13 +2,15 @@ package io.scrimplb.app.health;
 
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.spec.EndpointSpec;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 
 /**
  * Decides which load balancer checks an endpoint, by rendezvous hashing (Thaler and Ravishankar, "Using name-based mappings to increase
  * hit rates", 1998): the one with the highest hash of its id and the endpoint. If one leaves, only its endpoints change hands. Immutable.
  */
-final class CheckShare {
+public final class CheckShare {
     private static final long FNV_OFFSET = 0xcbf29ce484222325L;
     private static final long FNV_PRIME = 0x100000001b3L;
 
@@ -37,6 +39,16 @@ final class CheckShare {
             }
         }
         return true;
+    }
+
+    /**
+     * Who does any other piece of work, by the same method.
+     *
+     * @param ids not empty
+     */
+    public static String owner(String work, List<String> ids) {
+        long key = hash(FNV_OFFSET, work);
+        return Collections.max(ids, Comparator.comparingLong(id -> mix(hash(FNV_OFFSET, id) ^ key)));
     }
 
     /** FNV-1a over the characters. */

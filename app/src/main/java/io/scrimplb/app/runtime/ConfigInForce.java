@@ -190,7 +190,7 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
             updatePolicy();
             log.info(
                     "configuration reloaded; changes of the cluster, the provider, parents, the admin address, acme,"
-                            + " dns, virtual-ip, state-dir, the store, the transport, the tls-engine or the access log's format need a restart");
+                            + " dns, virtual-ip, orchestrator, state-dir, the store, the transport, the tls-engine or the access log's format need a restart");
             return List.of();
         } catch (ConfigException e) {
             for (ConfigProblem problem : e.problems()) {

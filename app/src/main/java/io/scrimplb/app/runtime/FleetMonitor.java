@@ -8,6 +8,7 @@ import io.scrimplb.app.api.HistoryResources;
 import io.scrimplb.app.doctor.LoadBalancerExam;
 import io.scrimplb.app.fleet.AdminStatus;
 import io.scrimplb.app.fleet.ChangeWatcher;
+import io.scrimplb.app.fleet.ClusterEvent;
 import io.scrimplb.app.fleet.ConfigurationChanges;
 import io.scrimplb.app.fleet.ErrorFinding;
 import io.scrimplb.app.fleet.EventFeed;
@@ -91,6 +92,10 @@ final class FleetMonitor implements AutoCloseable {
     /** Gets each version of the shared configuration. */
     Consumer<Configuration> configurationChanges() {
         return new ConfigurationChanges(events);
+    }
+
+    void tell(ClusterEvent event) {
+        events.add(event);
     }
 
     /** What keeps alerts from reaching people. */

@@ -145,4 +145,9 @@ public final class Lifecycle {
             log.debug("signal {} cannot be handled: {}", name, e.getMessage());
         }
     }
+
+    /** Sends this process the signal TERM. Returns at once. */
+    static void terminate() {
+        Signal.raise(new Signal("TERM"));
+    }
 }

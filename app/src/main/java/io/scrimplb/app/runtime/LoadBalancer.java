@@ -92,6 +92,7 @@ public final class LoadBalancer implements RunningRole {
     private final ClusterPresence cluster = new ClusterPresence();
     private final FleetMonitor fleet;
     private final EntryPoints entries;
+    private final Orchestration orchestration;
     private final LoadBalancerDoctor doctor = new LoadBalancerDoctor(cluster);
     private final @Nullable Parents parents;
     private @Nullable AdminServer admin;
@@ -152,6 +153,8 @@ public final class LoadBalancer implements RunningRole {
         store.listen(config::use);
         this.fleet = new FleetMonitor(
                 this::adminStatus, () -> control.status().settled(), proxy, cluster, requestLogs.troubled(), config);
+        this.orchestration = new Orchestration(
+                loaded.config(), proxy.traffic(), conditions, readiness, entries, fleet, this::adminStatus);
         store.listen(fleet.configurationChanges());
         certificates.listen(delivery::deliver);
         metrics.traffic(proxy.traffic());
@@ -204,7 +207,7 @@ public final class LoadBalancer implements RunningRole {
                 new ArrayList<>(List.of(tunnels, conditions, checks, leases, rollouts, store, doctor.outside()));
         parts.addAll(fleet.parts());
         acme.ifPresent(parts::add);
-        parts.add(entries);
+        parts.addAll(List.of(entries, orchestration));
         cluster.join(loaded, new ClusterEvents(parts), this::forbidOwnAddresses);
         Membership joined = cluster.joined();
         acme.ifPresent(service -> service.connect(joined));
@@ -233,6 +236,7 @@ public final class LoadBalancer implements RunningRole {
         control.start(config.policy(), own, saved, leased, certificates.material());
         cluster.publish(loaded, metrics);
         fleet.start();
+        orchestration.start(joined);
         readiness.started();
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }
@@ -263,6 +267,7 @@ public final class LoadBalancer implements RunningRole {
         all.add(doctor.resource(proxy, this::adminStatus, fleet.experience(), config::loaded));
         all.add(CertificateResources.of(() -> acme));
         all.addAll(new AnnouncementResources(leases, () -> control.status().listeners()).list());
+        all.addAll(orchestration.resources());
         all.addAll(ConsoleFiles.resources());
         return all;
     }
@@ -273,6 +278,7 @@ public final class LoadBalancer implements RunningRole {
         problems.addAll(fleet.problems());
         problems.addAll(parents == null ? List.of() : parents.problems());
         problems.addAll(entries.problems());
+        problems.addAll(orchestration.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
     }
 
@@ -327,6 +333,7 @@ public final class LoadBalancer implements RunningRole {
      */
     @Override
     public boolean drain() {
+        orchestration.close();
         entries.leave();
         boolean only = !released && leaveCluster();
         Duration limit = config.loaded().config().loadBalancer().timeouts().drain();
@@ -365,6 +372,7 @@ public final class LoadBalancer implements RunningRole {
      */
     void release() {
         released = true;
+        orchestration.close();
         entries.bequeath();
         readiness.draining();
         fleet.close();

@@ -2,3 +2,4 @@
 GRANT USAGE ON SCHEMA scrimp TO :role;
 GRANT SELECT ON scrimp.migrations, scrimp.changes TO :role;
 GRANT EXECUTE ON FUNCTION scrimp.save TO :role;
+GRANT SELECT, INSERT, UPDATE ON scrimp.orchestrator TO :role;

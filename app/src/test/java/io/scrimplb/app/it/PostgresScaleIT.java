@@ -32,7 +32,7 @@ class PostgresScaleIT {
                 new DatabaseBalancer(rig, directory, port, List.of(port), "127.0.0.1:" + database.port());
         balancer.store().put("type", "postgresql").put("timeout", "30s");
         assertThat(balancer.storeCommand("migrate --owner scrimp_owner").stdout())
-                .containsExactly("the tables are now at version 1, and scrimp may use them");
+                .containsExactly("the tables are now at version 2, and scrimp may use them");
         List<Integer> endpoints = List.of(
                 rig.closing(TestEndpoint.named("0")).port(),
                 rig.closing(TestEndpoint.named("1")).port());

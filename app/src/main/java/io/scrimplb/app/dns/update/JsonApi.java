@@ -12,15 +12,32 @@ import java.net.http.HttpRequest;
 import org.jspecify.annotations.Nullable;
 
 /** The API of a provider: JSON over HTTP, with a bearer token. Limits the time and the size of responses, and follows no redirect. */
-final class JsonApi {
+public final class JsonApi {
     private static final int MAX_QUOTED_CHARACTERS = 200;
+
+    /** A response with another status than 2xx. */
+    public static final class StatusException extends IOException {
+        private static final long serialVersionUID = 1;
+
+        private final int status;
+
+        StatusException(int status, String message) {
+            super(message);
+            this.status = status;
+        }
+
+        public int status() {
+            return status;
+        }
+    }
 
     private final SeedHttp http = SeedHttp.forStores();
     private final JsonTrees json = new JsonTrees();
     private final String base;
     private final String token;
 
-    JsonApi(URI base, String token) {
+    /** @param token empty for none */
+    public JsonApi(URI base, String token) {
         this.base = base.toString().replaceAll("/+$", "");
         this.token = token;
     }
@@ -33,9 +50,12 @@ final class JsonApi {
      * @return a missing node if the response is empty
      * @throws IOException unless the status is 2xx
      */
-    JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
-        SeedHttp.Reply reply = http.send(HttpRequest.newBuilder(URI.create(base + path))
-                .header("Authorization", "Bearer " + token)
+    public JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(base + path));
+        if (!token.isEmpty()) {
+            request.header("Authorization", "Bearer " + token);
+        }
+        SeedHttp.Reply reply = http.send(request
                 .header("Content-Type", "application/json")
                 .method(
                         method,
@@ -45,7 +65,7 @@ final class JsonApi {
                 .build());
         JsonNode answer = parse(reply.body());
         if (reply.status() / 100 != 2) {
-            throw new IOException(method + " " + path + " got status " + reply.status() + reason(answer));
+            throw new StatusException(reply.status(), (method + " " + path).strip() + " got status " + reply.status() + reason(answer));
         }
         return answer;
     }
@@ -60,12 +80,13 @@ final class JsonApi {
 
     /** The provider's own words for an error, after a colon; empty if there are none. */
     String reason(JsonNode answer) {
-        String text = answer.findPath("message").asText().replace(token, "***").replaceAll("\\p{Cc}", " ");
+        String text = answer.findPath("message").asText().replaceAll("\\p{Cc}", " ");
+        text = token.isEmpty() ? text : text.replace(token, "***");
         return text.isEmpty() ? "" : ": " + text.substring(0, Math.min(text.length(), MAX_QUOTED_CHARACTERS));
     }
 
     /** The list in an answer. An answer without it must not be taken for an empty list. */
-    JsonNode list(String path, String key) throws IOException {
+    public JsonNode list(String path, String key) throws IOException {
         JsonNode list = send("GET", path, null).path(key);
         if (!list.isArray()) {
             throw new IOException("the answer to GET " + path + " has no list '" + key + "'; check the url");

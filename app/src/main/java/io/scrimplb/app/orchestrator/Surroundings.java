@@ -1,0 +1,24 @@
+package io.scrimplb.app.orchestrator;
+
+import io.scrimplb.app.condition.MemberConditions;
+import io.scrimplb.app.fleet.AdminStatus;
+import io.scrimplb.app.fleet.ClusterEvent;
+import io.scrimplb.app.state.StateDirectory;
+import io.scrimplb.membership.Membership;
+import java.time.Duration;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/**
+ * What the orchestrator uses of the load balancer in which it runs. All of it is thread-safe.
+ *
+ * @param leaveOutOfDns takes the id of a load balancer, and for how long
+ */
+public record Surroundings(
+        Membership cluster,
+        Supplier<AdminStatus> status,
+        MemberConditions conditions,
+        BiConsumer<String, Duration> leaveOutOfDns,
+        Consumer<ClusterEvent> events,
+        StateDirectory state) {}

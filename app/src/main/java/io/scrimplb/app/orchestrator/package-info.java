@@ -1,0 +1,13 @@
+/**
+ * Adds and removes load balancers and backends. {@link io.scrimplb.app.orchestrator.Orchestrator} is the entry, and {@link
+ * io.scrimplb.app.orchestrator.Agent} is the part of every load balancer.
+ *
+ * <p>{@code Election} finds the master and the shares. {@code Watch} brings the figures of each share to the master, and {@code Census} sums
+ * them up. {@code Scaler} decides. {@code Steward} writes each decision to the {@code Ledger}, and lets a provider be called only when a
+ * {@code LedgerStore} has made it safe: with most orchestrators, or in the database. All that decides has no I/O and no clock. Its times are
+ * milliseconds of a monotonic clock, which are never compared between processes.
+ */
+@NullMarked
+package io.scrimplb.app.orchestrator;
+
+import org.jspecify.annotations.NullMarked;

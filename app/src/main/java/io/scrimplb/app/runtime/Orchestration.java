@@ -1,0 +1,134 @@
+package io.scrimplb.app.runtime;
+
+import io.scrimplb.app.admin.Access;
+import io.scrimplb.app.admin.Reply;
+import io.scrimplb.app.admin.Resource;
+import io.scrimplb.app.condition.MemberConditions;
+import io.scrimplb.app.config.ScrimpConfig;
+import io.scrimplb.app.fleet.AdminStatus;
+import io.scrimplb.app.orchestrator.Agent;
+import io.scrimplb.app.orchestrator.Orchestrator;
+import io.scrimplb.app.orchestrator.Surroundings;
+import io.scrimplb.app.registry.Problem;
+import io.scrimplb.app.state.StateDirectory;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Membership;
+import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.proxy.telemetry.TrafficCounters;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The part of a load balancer in the orchestrator. Loads nothing of it unless it is configured, or until an orchestrator sends a note.
+ * Thread-safe.
+ */
+final class Orchestration implements MembershipEvents, AutoCloseable {
+    private static final String TOPICS = "orchestrator-";
+    private static final String PATH = "/api/v1/orchestrator";
+
+    private final ScrimpConfig config;
+    private final TrafficCounters traffic;
+    private final MemberConditions conditions;
+    private final Readiness readiness;
+    private final EntryPoints entries;
+    private final FleetMonitor fleet;
+    private final Supplier<AdminStatus> status;
+    /** Null before the start and after the end. */
+    private @Nullable Membership cluster;
+
+    private @Nullable Agent agent;
+    private volatile @Nullable Orchestrator orchestrator;
+
+    Orchestration(
+            ScrimpConfig config,
+            TrafficCounters traffic,
+            MemberConditions conditions,
+            Readiness readiness,
+            EntryPoints entries,
+            FleetMonitor fleet,
+            Supplier<AdminStatus> status) {
+        this.config = config;
+        this.traffic = traffic;
+        this.conditions = conditions;
+        this.readiness = readiness;
+        this.entries = entries;
+        this.fleet = fleet;
+        this.status = status;
+    }
+
+    synchronized void start(Membership joined) throws StartException {
+        cluster = joined;
+        if (config.loadBalancer().orchestrator().isPresent()) {
+            try {
+                Orchestrator made = new Orchestrator(config, surroundings(joined), agent(joined));
+                orchestrator = made;
+                made.start();
+            } catch (IOException e) {
+                throw new StartException(StartException.Kind.FAILED, "orchestrator: " + e.getMessage());
+            }
+        }
+    }
+
+    private Surroundings surroundings(Membership joined) {
+        StateDirectory state = new StateDirectory(ConfigMapper.state(config.loadBalancer().tls()));
+        return new Surroundings(joined, status, conditions, entries::leaveOutOfDns, fleet::tell, state);
+    }
+
+    private Agent agent(Membership joined) {
+        if (agent == null) {
+            agent = new Agent(
+                    surroundings(joined),
+                    traffic,
+                    config.loadBalancer().dns().handOut(),
+                    () -> readiness.notReady().isEmpty(),
+                    Lifecycle::terminate);
+        }
+        return agent;
+    }
+
+    @Override
+    public synchronized void noted(Member from, String topic, String content) {
+        if (topic.startsWith(TOPICS) && cluster != null) {
+            agent(cluster).noted(from, topic, content);
+            if (orchestrator != null) {
+                orchestrator.noted(from, topic, content);
+            }
+        }
+    }
+
+    List<Problem> problems() {
+        Orchestrator running = orchestrator;
+        return running == null ? List.of() : running.problems();
+    }
+
+    List<Resource> resources() {
+        return List.of(
+                new Resource("GET", PATH, Access.READ, request -> show()),
+                new Resource("POST", PATH + "/forget", Access.OPERATE, request -> forget()));
+    }
+
+    private Reply show() {
+        Orchestrator running = orchestrator;
+        return running == null
+                ? Reply.text(404, "this load balancer runs no orchestrator")
+                : Reply.json(200, running.status().getBytes(StandardCharsets.UTF_8));
+    }
+
+    private Reply forget() {
+        Orchestrator running = orchestrator;
+        return running != null && running.forgetAbsent()
+                ? Reply.text(202, "the master forgets the load balancers that are away")
+                : Reply.text(409, "this load balancer is not the master; GET " + PATH + " names it");
+    }
+
+    @Override
+    public synchronized void close() {
+        cluster = null;
+        if (orchestrator != null) {
+            orchestrator.close();
+        }
+    }
+}
