@@ -18,7 +18,7 @@ final class OrchestratorCommand implements Callable<Integer> {
         this.context = context;
         this.spec = CommandSpecs.create(
                 "orchestrator",
-                "Adds and removes machines, without getting clients itself.",
+                "Adds and removes machines, and gets no clients itself.",
                 this,
                 "",
                 "Example:  scrimp orchestrator -c orchestrator.json --join 10.0.0.1");

@@ -13,9 +13,10 @@ final class SecretCommand implements Callable<Integer> {
         this.context = context;
         this.spec = CommandSpecs.create(
                 "secret",
-                "Prints a new cluster secret. Give all members of a cluster the same one. It keeps strangers out"
-                        + " and encrypts what members send each other.",
+                "Prints a new cluster secret. Give all members the same one.",
                 this,
+                "",
+                "It keeps strangers out and encrypts what members send each other.",
                 "",
                 "Example:  scrimp secret > secret.txt",
                 "          SCRIMP_CLUSTER_SECRET_FILE=secret.txt scrimp lb",

@@ -56,10 +56,11 @@ final class PostgresServer implements AutoCloseable {
         made.run("initdb", "-D", "data", "-U", "postgres", "-E", "UTF8", "--no-locale", "--no-sync");
         Files.writeString(
                 made.directory.resolve("data/pg_hba.conf"),
-                "host all,replication postgres 127.0.0.1/32 trust\nhost all all 127.0.0.1/32 scram-sha-256\n");
+                "host all,replication postgres 127.0.0.1/32 trust\nhost all all samenet scram-sha-256\n");
         Files.writeString(
                 made.directory.resolve("data/postgresql.conf"),
-                "fsync = off\nshared_buffers = 16MB\nunix_socket_directories = ''\nlisten_addresses = '127.0.0.1'\n"
+                "fsync = off\nshared_buffers = 16MB\nunix_socket_directories = ''\nlisten_addresses = '"
+ + (host.isEmpty() ? "127.0.0.1" : "*") + "'\n"
                         + "wal_retrieve_retry_interval = 200ms\nwal_keep_size = 256MB\n",
                 StandardOpenOption.APPEND);
         made.start();
