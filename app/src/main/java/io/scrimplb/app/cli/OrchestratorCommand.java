@@ -1,10 +1,9 @@
 package io.scrimplb.app.cli;
 
 import io.scrimplb.app.config.LoadRequest;
+import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.membership.Role;
 import java.util.Optional;
-
-import io.scrimplb.app.config.LoadedConfig;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -35,8 +34,9 @@ final class OrchestratorCommand implements Callable<Integer> {
     public Integer call() throws Exception {
         context.roles().prepare();
         LoadRequest asked = flags.request(Optional.of(Role.LOAD_BALANCER));
-        LoadedConfig config =
-                context.loader().load(new LoadRequest(asked.file(), asked.role(), asked.overrides().forOrchestrator()));
+        LoadedConfig config = context.loader()
+                .load(new LoadRequest(
+                        asked.file(), asked.role(), asked.overrides().forOrchestrator()));
         if (config.config().loadBalancer().orchestrator().isEmpty()) {
             throw new CommandFailure(
                     ExitCode.CONFIGURATION, "load-balancer-config.orchestrator is missing; name its file with -c");

@@ -110,7 +110,8 @@ public final class MemberConditions implements MembershipEvents {
         endpoints.put(
                 handle,
                 new MemberReport(
-                        retired.contains(id) || condition.drain().map(DrainRequest::leaving).orElse(false),
+                        retired.contains(id)
+                                || condition.drain().map(DrainRequest::leaving).orElse(false),
                         condition.drain().map(DrainRequest::applications).orElse(Set.of()),
                         condition.notReady(),
                         condition.load().map(MemberConditions::load).orElse(null)));

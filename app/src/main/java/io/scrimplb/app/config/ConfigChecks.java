@@ -268,8 +268,10 @@ final class ConfigChecks {
         values.find(StoreSchema.STORE).ifPresent(store -> StoreSchema.check(store, problems));
         values.find(DnsSchema.DNS).ifPresent(dns -> DnsSchema.check(dns, problems));
         values.find(VirtualIpSchema.VIRTUAL_IP).ifPresent(address -> VirtualIpSchema.check(address, problems));
-        boolean database = values.is(StoreSchema.STORE, store -> store.is(StoreSchema.TYPE, StoreConfig.Type.POSTGRESQL::equals));
-        values.find(OrchestratorSchema.ORCHESTRATOR).ifPresent(all -> OrchestratorSchema.check(all, database, problems));
+        boolean database =
+                values.is(StoreSchema.STORE, store -> store.is(StoreSchema.TYPE, StoreConfig.Type.POSTGRESQL::equals));
+        values.find(OrchestratorSchema.ORCHESTRATOR)
+                .ifPresent(all -> OrchestratorSchema.check(all, database, problems));
         if (values.is(LoadBalancerSchema.ALLOWED_LISTEN_PORTS, List::isEmpty)) {
             problems.add(
                     values,

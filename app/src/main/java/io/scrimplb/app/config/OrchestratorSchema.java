@@ -2,6 +2,7 @@ package io.scrimplb.app.config;
 
 import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.app.config.OrchestratorConfig.Metric;
+import io.scrimplb.app.config.OrchestratorConfig.ProviderType;
 import io.scrimplb.app.config.OrchestratorConfig.Rule;
 import io.scrimplb.app.config.OrchestratorConfig.Timing;
 import io.scrimplb.app.config.schema.BadValueException;
@@ -23,8 +24,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-import io.scrimplb.app.config.OrchestratorConfig.ProviderType;
-
 /** The keys of {@code orchestrator}. */
 final class OrchestratorSchema {
     private static final int MAX_GROUP_SIZE = 100;
@@ -44,10 +43,11 @@ final class OrchestratorSchema {
                     + " p99 is the worst one, in ms.");
     private static final Key<String> QUERY =
             Key.of("query", ScalarTypes.TEXT, "Instead of a metric: a query in PromQL that gives one value.");
-    private static final Key<Double> ABOVE =
-            Key.of("above", NUMBER, "A machine is added if any rule is above this.").mandatory();
-    private static final Key<Double> BELOW =
-            Key.of("below", NUMBER, "A machine is removed if all rules are below this.").mandatory();
+    private static final Key<Double> ABOVE = Key.of("above", NUMBER, "A machine is added if any rule is above this.")
+            .mandatory();
+    private static final Key<Double> BELOW = Key.of(
+                    "below", NUMBER, "A machine is removed if all rules are below this.")
+            .mandatory();
 
     private static final Key<ProviderType> TYPE = Key.of(
                     "type", ScalarTypes.choice("type", ProviderType.class), "What makes the machines.")
@@ -61,8 +61,9 @@ final class OrchestratorSchema {
             Key.of("command", ScalarTypes.FILE, "For command: is called with add or remove, the name and the term.");
     private static final Key<URI> URL =
             Key.of("url", ScalarTypes.URL, "For webhook: gets the orders. For a cloud: its API, if not the usual one.");
-    private static final Key<String> TOKEN =
-            Key.of("token", DnsSchema.BEARER, "For a cloud or a webhook: the bearer token.").masked();
+    private static final Key<String> TOKEN = Key.of(
+                    "token", DnsSchema.BEARER, "For a cloud or a webhook: the bearer token.")
+            .masked();
     private static final Key<String> REGION = Key.of("region", ScalarTypes.TEXT, "For a cloud: region or location.");
     private static final Key<String> SIZE = Key.of("size", ScalarTypes.TEXT, "For a cloud: size or server type.");
     private static final Key<String> IMAGE = Key.of("image", ScalarTypes.TEXT, "For a cloud: id of your snapshot.");

@@ -25,7 +25,11 @@ import java.util.Optional;
  * @param onlyOrchestrator whether the load balancer is never handed out to clients
  */
 public record Overrides(
-        List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel, boolean onlyOrchestrator) {
+        List<String> join,
+        List<ApplicationFlag> applications,
+        Optional<String> adminAddress,
+        Optional<String> tunnel,
+        boolean onlyOrchestrator) {
     /** No flags. */
     public static final Overrides NONE = new Overrides(List.of(), List.of(), Optional.empty(), Optional.empty());
 
@@ -41,7 +45,10 @@ public record Overrides(
 
     /** For any command but {@code orchestrator}. */
     public Overrides(
-            List<String> join, List<ApplicationFlag> applications, Optional<String> adminAddress, Optional<String> tunnel) {
+            List<String> join,
+            List<ApplicationFlag> applications,
+            Optional<String> adminAddress,
+            Optional<String> tunnel) {
         this(join, applications, adminAddress, tunnel, false);
     }
 

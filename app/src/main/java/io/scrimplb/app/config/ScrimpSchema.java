@@ -159,12 +159,13 @@ final class ScrimpSchema {
 
     /** Whether the key with this full name is a secret, so that no message may show its value. */
     static boolean isSecret(String path) {
-        return isSecret(ROOT, "", path);
+        return isSecret(ROOT, "", path.replaceAll("\\[[0-9]+]", ""));
     }
 
     private static boolean isSecret(ObjectType type, String above, String path) {
         return type.keys().stream()
-                .anyMatch(key -> key.type() instanceof ObjectType inner
+                .anyMatch(key -> (key.type() instanceof ValueType.ListType<?> list ? list.element() : key.type())
+                                instanceof ObjectType inner
                         ? isSecret(inner, Values.join(above, key.name()), path)
                         : key.secret() && Values.join(above, key.name()).equals(path));
     }

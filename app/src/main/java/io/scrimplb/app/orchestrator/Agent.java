@@ -9,6 +9,7 @@ import io.scrimplb.app.orchestrator.actuator.Order;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.seed.JsonTrees;
 import java.util.HashMap;
@@ -19,8 +20,6 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-
-import io.scrimplb.proxy.telemetry.ListenerCounters;
 
 /** The part of every load balancer, with or without the key {@code orchestrator}: it answers heartbeats, and drains. Thread-safe. */
 public final class Agent {
@@ -63,7 +62,8 @@ public final class Agent {
     public void noted(Member from, String topic, String content) {
         try {
             if (topic.equals(HEARTBEAT)) {
-                Reading reading = read(texts(json.readTree(content)).limit(MAX_APPLICATIONS).toList());
+                Reading reading = read(
+                        texts(json.readTree(content)).limit(MAX_APPLICATIONS).toList());
                 around.cluster().tell(from.id(), VITALS, json.text(reading.toJson()));
             } else if (topic.equals(RETIRE)) {
                 retire(texts(json.readTree(content)).toList());
@@ -103,7 +103,9 @@ public final class Agent {
             figures.put(Reading.key(name, Metric.P99), 1e3 * load.p99Seconds());
         });
         // Idle connections of clients count for a load balancer, but not for an application.
-        long connections = traffic.listeners().stream().mapToLong(ListenerCounters::connections).sum();
+        long connections = traffic.listeners().stream()
+                .mapToLong(ListenerCounters::connections)
+                .sum();
         figures.put(Reading.key("", Metric.CONNECTIONS), (double) connections);
         return new Reading(capacity, ready.getAsBoolean(), figures);
     }
@@ -122,6 +124,8 @@ public final class Agent {
     }
 
     private long bytes() {
-        return traffic.listeners().stream().mapToLong(each -> each.bytesIn() + each.bytesOut()).sum();
+        return traffic.listeners().stream()
+                .mapToLong(each -> each.bytesIn() + each.bytesOut())
+                .sum();
     }
 }

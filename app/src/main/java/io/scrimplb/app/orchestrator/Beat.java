@@ -17,7 +17,11 @@ import java.util.List;
 record Beat(long term, String master, boolean led, long sent, long echo, List<String> workers) {
     ObjectNode toJson() {
         ObjectNode json = JsonNodeFactory.instance.objectNode();
-        json.put("term", term).put("master", master).put("led", led).put("sent", sent).put("echo", echo);
+        json.put("term", term)
+                .put("master", master)
+                .put("led", led)
+                .put("sent", sent)
+                .put("echo", echo);
         workers.forEach(json.putArray("workers")::add);
         return json;
     }

@@ -42,9 +42,13 @@ record Census(
     /** The members of a group. A load balancer without a reading is one, so that missing figures buy nothing. */
     List<Member> membersOf(Group group) {
         if (group.application().isPresent()) {
-            return members.stream().filter(member -> offersOf(group).containsKey(member.id())).toList();
+            return members.stream()
+                    .filter(member -> offersOf(group).containsKey(member.id()))
+                    .toList();
         }
-        return loadBalancers().filter(member -> reading(member).map(Reading::capacity).orElse(true)).toList();
+        return loadBalancers()
+                .filter(member -> reading(member).map(Reading::capacity).orElse(true))
+                .toList();
     }
 
     boolean isReady(Member member, Group group) {
@@ -79,7 +83,8 @@ record Census(
         String key = Reading.key(parts ? group.application().orElseThrow() : "", metric);
         List<Member> sources = parts ? loadBalancers().toList() : serving;
         double[] known = sources.stream()
-                .flatMap(member -> reading(member).map(reading -> reading.figures().get(key)).stream())
+                .flatMap(member ->
+                        reading(member).map(reading -> reading.figures().get(key)).stream())
                 .mapToDouble(Double::doubleValue)
                 .toArray();
         if (known.length == 0 || serving.isEmpty()) {

@@ -29,7 +29,8 @@ record Demand(Kind kind, String reason) {
         if (present.size() < group.min()) {
             return new Demand(Kind.REPLACE, "there are " + present.size() + ", and min is " + group.min());
         }
-        List<Member> serving = present.stream().filter(member -> census.isReady(member, group)).toList();
+        List<Member> serving =
+                present.stream().filter(member -> census.isReady(member, group)).toList();
         if (serving.size() > group.max()) {
             return new Demand(Kind.FEWER, "there are " + serving.size() + ", and max is " + group.max());
         }
@@ -60,7 +61,9 @@ record Demand(Kind kind, String reason) {
 
     /** Whether the others would ask for the machine again, once they have its load. Known only for what they divide among them. */
     private static boolean wouldReturn(Rule rule, double value, int serving) {
-        boolean divided = rule.metric().filter(metric -> metric != Metric.P99 && metric != Metric.MEMORY).isPresent();
+        boolean divided = rule.metric()
+                .filter(metric -> metric != Metric.P99 && metric != Metric.MEMORY)
+                .isPresent();
         return divided && value * serving / (serving - 1) > rule.above();
     }
 

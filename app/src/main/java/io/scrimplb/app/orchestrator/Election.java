@@ -92,11 +92,12 @@ final class Election {
     }
 
     private void meetRivals() {
-        List<Beat> others = beats().filter(beat ->
-                        beat.term() > vote.term() || (beat.term() == vote.term() && !beat.master().equals(self)))
+        List<Beat> others = beats().filter(beat -> beat.term() > vote.term()
+                        || (beat.term() == vote.term() && !beat.master().equals(self)))
                 .toList();
         if (others.stream()
-                .anyMatch(beat -> beat.led() && (beat.term() > vote.term() || beat.master().compareTo(self) < 0))) {
+                .anyMatch(beat -> beat.led()
+                        && (beat.term() > vote.term() || beat.master().compareTo(self) < 0))) {
             vote = new Vote(vote.term(), "");
         } else if (!others.isEmpty()) {
             // They have given their vote away, and can follow only in a later term.
@@ -105,7 +106,8 @@ final class Election {
     }
 
     private void run() {
-        vote = new Vote(Math.max(vote.term(), beats().mapToLong(Beat::term).max().orElse(0)) + 1, self);
+        vote = new Vote(
+                Math.max(vote.term(), beats().mapToLong(Beat::term).max().orElse(0)) + 1, self);
     }
 
     private Stream<Beat> beats() {
@@ -163,7 +165,9 @@ final class Election {
     List<String> share(List<String> work) {
         List<String> workers = workers();
         return workers.contains(self)
-                ? work.stream().filter(key -> CheckShare.owner(key, workers).equals(self)).toList()
+                ? work.stream()
+                        .filter(key -> CheckShare.owner(key, workers).equals(self))
+                        .toList()
                 : List.of();
     }
 }

@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.OrchestratorConfig;
 import io.scrimplb.app.config.ScrimpConfig;
 import io.scrimplb.app.config.StoreConfig;
-import io.scrimplb.app.fleet.ClusterEvent.Severity;
 import io.scrimplb.app.fleet.ClusterEvent;
+import io.scrimplb.app.fleet.ClusterEvent.Severity;
 import io.scrimplb.app.orchestrator.Ledger.State;
 import io.scrimplb.app.registry.Problem;
 import io.scrimplb.membership.ClusterView;
@@ -113,7 +113,8 @@ public final class Orchestrator implements AutoCloseable {
         LedgerStore ledgers = database.isPresent() ? database.get() : majority;
         this.steward = new Steward(config, ledgers, database.isPresent(), new SecureRandom(), this::tell);
         this.watch = new Watch(around, agent, config);
-        this.providers = new Providers(config, all.cluster().secret(), around.state().path().resolve("machines"));
+        this.providers = new Providers(
+                config, all.cluster().secret(), around.state().path().resolve("machines"));
         // One for the database, one for Prometheus, and one for the calls of each group.
         this.waiting = Executors.newScheduledThreadPool(2 + config.groups().size(), threads("orchestrator-calls"));
     }
@@ -242,27 +243,33 @@ public final class Orchestrator implements AutoCloseable {
 
     private Set<String> otherBalancers(ClusterView view) {
         return view.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER && !member.id().equals(self))
+                .filter(member ->
+                        member.role() == Role.LOAD_BALANCER && !member.id().equals(self))
                 .map(Member::id)
                 .collect(Collectors.toSet());
     }
 
     private List<Member> share(ClusterView view) {
-        Set<String> ids = Set.copyOf(election.share(view.members().stream().map(Member::id).toList()));
-        return view.members().stream().filter(member -> ids.contains(member.id())).toList();
+        Set<String> ids = Set.copyOf(
+                election.share(view.members().stream().map(Member::id).toList()));
+        return view.members().stream()
+                .filter(member -> ids.contains(member.id()))
+                .toList();
     }
 
     private void lead(ClusterView view, boolean round, long now) {
         boolean fresh = toldTerm != election.vote().term();
         if (fresh) {
             toldTerm = election.vote().term();
-            tell(new ClusterEvent(Severity.INFO, "master-elected", "orchestrator", view.self().name() + " is the master"));
+            tell(new ClusterEvent(
+                    Severity.INFO, "master-elected", "orchestrator", view.self().name() + " is the master"));
         }
         if (round || fresh) {
             watch.lookAtOffers();
             retire(view);
         }
-        Map<String, Double> answers = prometheus.map(queries -> queries.values(now)).orElse(Map.of());
+        Map<String, Double> answers =
+                prometheus.map(queries -> queries.values(now)).orElse(Map.of());
         steward.tick(watch.census(view, answers), now)
                 .ifPresent(call -> waiting.execute(() -> {
                     Scaler.Outcome outcome = providers.call(call, view);
@@ -313,7 +320,8 @@ public final class Orchestrator implements AutoCloseable {
 
     private void publish(ClusterView view, long now) {
         ObjectNode shown = json.createObjectNode();
-        shown.put("role", master ? "master" : "worker").put("term", election.vote().term());
+        shown.put("role", master ? "master" : "worker")
+                .put("term", election.vote().term());
         election.master().flatMap(view::member).ifPresent(member -> shown.put("master", member.name()));
         ArrayNode workers = shown.putArray("workers");
         election.workers().forEach(id -> view.member(id).ifPresent(member -> workers.add(member.name())));
@@ -330,10 +338,11 @@ public final class Orchestrator implements AutoCloseable {
             shown.put("fencing-term", steward.ledger().version().term());
             shown.set("machines", steward.ledger().toJson().path("machines"));
             ArrayNode groups = shown.putArray("groups");
-            steward.demands().forEach((name, demand) -> groups.addObject()
-                    .put("name", name)
-                    .put("wants", demand.kind().name().toLowerCase(Locale.ROOT))
-                    .put("reason", demand.reason()));
+            steward.demands()
+                    .forEach((name, demand) -> groups.addObject()
+                            .put("name", name)
+                            .put("wants", demand.kind().name().toLowerCase(Locale.ROOT))
+                            .put("reason", demand.reason()));
         }
         status = json.text(shown);
         Map<String, Problem> next = new TreeMap<>();
@@ -351,7 +360,9 @@ public final class Orchestrator implements AutoCloseable {
 
     public List<Problem> problems() {
         Instant lasting = Instant.now().minus(GRACE);
-        return problems.values().stream().filter(problem -> problem.since().isBefore(lasting)).toList();
+        return problems.values().stream()
+                .filter(problem -> problem.since().isBefore(lasting))
+                .toList();
     }
 
     /** Stops counting the load balancers that are away. Returns false, and does nothing, unless this is the master. */

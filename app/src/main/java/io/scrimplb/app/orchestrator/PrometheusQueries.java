@@ -65,7 +65,8 @@ final class PrometheusQueries {
     Map<String, Double> values(long now) {
         return answers.entrySet().stream()
                 .filter(entry -> now - entry.getValue().at() <= STALE_MILLIS)
-                .collect(Collectors.toMap(Map.Entry::getKey, entry -> entry.getValue().value()));
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, entry -> entry.getValue().value()));
     }
 
     Optional<String> problem() {

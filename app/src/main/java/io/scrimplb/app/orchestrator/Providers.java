@@ -1,7 +1,7 @@
 package io.scrimplb.app.orchestrator;
 
-import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.app.config.OrchestratorConfig;
+import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.app.orchestrator.actuator.Actuator;
 import io.scrimplb.app.orchestrator.actuator.Order;
 import io.scrimplb.app.orchestrator.actuator.RefusedException;
@@ -53,7 +53,7 @@ final class Providers {
                 actuator.remove(call.machine().name(), call.term());
             }
             return new Scaler.Outcome(call, Optional.empty(), false);
-        } catch (IOException | RuntimeException e) {
+        } catch (IOException | RuntimeException | OutOfMemoryError e) {
             // A command or a provider may quote what it was given, and the quote may be cut.
             String why = String.valueOf(e.getMessage());
             why = token.isPresent() ? why.replaceAll("scrimp-token-[\\w-]*", "***") : why;
@@ -65,12 +65,14 @@ final class Providers {
     private Optional<String> token(Group group) {
         Instant until = Instant.now().plus(group.timing().joinTimeout());
         return secret.filter(any -> group.application().isPresent())
-                .map(key -> JoinToken.create(key, Role.BACKEND, new Claims(group.domains(), ANY_PORT), until).reveal());
+                .map(key -> JoinToken.create(key, Role.BACKEND, new Claims(group.domains(), ANY_PORT), until)
+                        .reveal());
     }
 
     private static List<String> seeds(ClusterView view) {
         return view.members().stream()
-                .filter(member -> member.role() == Role.LOAD_BALANCER && !view.suspected().contains(member.id()))
+                .filter(member ->
+                        member.role() == Role.LOAD_BALANCER && !view.suspected().contains(member.id()))
                 .limit(MAX_SEEDS)
                 .map(member -> AddressText.of(member.address()))
                 .toList();

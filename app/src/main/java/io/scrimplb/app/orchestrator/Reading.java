@@ -31,7 +31,8 @@ record Reading(boolean capacity, boolean ready, Map<String, Double> figures) {
     }
 
     ObjectNode toJson() {
-        ObjectNode json = JsonNodeFactory.instance.objectNode().put("capacity", capacity).put("ready", ready);
+        ObjectNode json =
+                JsonNodeFactory.instance.objectNode().put("capacity", capacity).put("ready", ready);
         figures.forEach(json.putObject("figures")::put);
         return json;
     }

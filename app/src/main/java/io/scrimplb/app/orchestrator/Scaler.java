@@ -2,8 +2,8 @@ package io.scrimplb.app.orchestrator;
 
 import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.app.config.OrchestratorConfig.Timing;
-import io.scrimplb.app.fleet.ClusterEvent.Severity;
 import io.scrimplb.app.fleet.ClusterEvent;
+import io.scrimplb.app.fleet.ClusterEvent.Severity;
 import io.scrimplb.app.orchestrator.Ledger.Machine;
 import io.scrimplb.app.orchestrator.Ledger.State;
 import io.scrimplb.app.orchestrator.actuator.Order;
@@ -110,7 +110,8 @@ final class Scaler {
         }
         for (Machine machine : dryRun ? List.<Machine>of() : own) {
             Optional<Member> member = find(machine, members);
-            if (machine.state() == State.ORDERED && member.filter(it -> census.isReady(it, group)).isPresent()) {
+            if (machine.state() == State.ORDERED
+                    && member.filter(it -> census.isReady(it, group)).isPresent()) {
                 changed = now;
                 failure = Optional.empty();
                 return Optional.of(step(
@@ -142,7 +143,10 @@ final class Scaler {
         List<Member> present = new ArrayList<>(members);
         for (Machine machine : own) {
             // What happened while the master was cut off does not count: the machine may have served all the time.
-            if (gap || !seesMost || (machine.state() == State.RUNNING && find(machine, members).isPresent())) {
+            if (gap
+                    || !seesMost
+                    || (machine.state() == State.RUNNING
+                            && find(machine, members).isPresent())) {
                 since.remove(machine);
             }
             since.putIfAbsent(machine, now);
@@ -171,24 +175,33 @@ final class Scaler {
             return Optional.empty();
         }
         String name = machine.name();
-        return Optional.of(switch (machine.state()) {
-            case ORDERED ->
-                giveUp(
-                        ledger.with(machine, present ? State.DRAINING : State.REMOVING),
-                        name + " was not ready within " + wait.toSeconds() + " s and is removed; check the image and"
-                                + " the start command",
-                        now);
-            case RUNNING ->
-                step(
-                        ledger.with(machine, State.REMOVING),
-                        warning("machine-lost", name + " has been away for " + wait.toSeconds() + " s and is removed"));
-            case DRAINING -> quiet(ledger.with(machine, State.STOPPING));
-            case STOPPING -> quiet(ledger.with(machine, State.REMOVING));
-            case REMOVING, REMOVED ->
-                present && machine.state() == State.REMOVED
-                        ? step(ledger.with(machine, State.DRAINING), info("machine-draining", name + " came too late"))
-                        : new Step(ledger, Optional.empty(), Optional.of(new Call(machine, ledger.version().term())));
-        });
+        return Optional.of(
+                switch (machine.state()) {
+                    case ORDERED ->
+                        giveUp(
+                                ledger.with(machine, present ? State.DRAINING : State.REMOVING),
+                                name + " was not ready within " + wait.toSeconds()
+                                        + " s and is removed; check the image and" + " the start command",
+                                now);
+                    case RUNNING ->
+                        step(
+                                ledger.with(machine, State.REMOVING),
+                                warning(
+                                        "machine-lost",
+                                        name + " has been away for " + wait.toSeconds() + " s and is removed"));
+                    case DRAINING -> quiet(ledger.with(machine, State.STOPPING));
+                    case STOPPING -> quiet(ledger.with(machine, State.REMOVING));
+                    case REMOVING, REMOVED ->
+                        present && machine.state() == State.REMOVED
+                                ? step(
+                                        ledger.with(machine, State.DRAINING),
+                                        info("machine-draining", name + " came too late"))
+                                : new Step(
+                                        ledger,
+                                        Optional.empty(),
+                                        Optional.of(new Call(
+                                                machine, ledger.version().term())));
+                });
     }
 
     private Step after(Outcome outcome, Ledger ledger, long now) {
@@ -221,7 +234,8 @@ final class Scaler {
             return Optional.empty();
         }
         long absent = own.stream()
-                .filter(machine -> machine.state() != State.REMOVED && find(machine, members).isEmpty())
+                .filter(machine -> machine.state() != State.REMOVED
+                        && find(machine, members).isEmpty())
                 .count();
         if (members.size() + absent >= group.max() || ledger.machines().size() >= Ledger.MAX_MACHINES) {
             return limit(ledger, warning("scaling-limited", demand.reason() + ", but max is reached"));
@@ -240,14 +254,16 @@ final class Scaler {
 
     private Optional<Step> drain(Ledger ledger, List<Machine> own, List<Member> members, long now) {
         Optional<Machine> newest = own.stream()
-                .filter(machine -> machine.state() == State.RUNNING && find(machine, members).isPresent())
+                .filter(machine -> machine.state() == State.RUNNING
+                        && find(machine, members).isPresent())
                 .reduce((older, newer) -> newer);
         if (has(own, State.DRAINING) || (newest.isEmpty() && !dryRun)) {
             return Optional.empty();
         }
         changed = now;
         if (dryRun) {
-            String text = newest.map(machine -> "would remove " + machine.name()).orElse("could spare one");
+            String text =
+                    newest.map(machine -> "would remove " + machine.name()).orElse("could spare one");
             return Optional.of(step(ledger, info("scaling-dry-run", text + ": " + demand.reason())));
         }
         return newest.map(machine -> step(
@@ -272,7 +288,9 @@ final class Scaler {
     }
 
     private static Optional<Member> find(Machine machine, List<Member> members) {
-        return members.stream().filter(member -> member.name().equals(machine.name())).findFirst();
+        return members.stream()
+                .filter(member -> member.name().equals(machine.name()))
+                .findFirst();
     }
 
     private static boolean has(List<Machine> machines, State state) {

@@ -93,7 +93,10 @@ final class Steward {
     private Set<String> knownBalancers(Set<String> seen, long now) {
         Set<String> known = new HashSet<>(forget ? Set.of() : ledger.balancers());
         forget = false;
-        seen.stream().sorted().filter(each -> known.size() < Ledger.MAX_BALANCERS).forEach(known::add);
+        seen.stream()
+                .sorted()
+                .filter(each -> known.size() < Ledger.MAX_BALANCERS)
+                .forEach(known::add);
         for (Machine machine : ledger.machines()) {
             if (machine.state().compareTo(State.RUNNING) > 0) {
                 known.removeIf(each -> each.startsWith(machine.name() + "@"));

@@ -23,7 +23,8 @@ final class VoterFile {
             Optional<String> text = directory.read(NAME);
             if (text.isPresent()) {
                 JsonNode saved = json.readTree(text.get());
-                vote = new Election.Vote(saved.path("term").asLong(), saved.path("master").asText());
+                vote = new Election.Vote(
+                        saved.path("term").asLong(), saved.path("master").asText());
                 ledger = Ledger.of(saved.path("ledger"));
             }
         } catch (IOException | IllegalArgumentException e) {
@@ -43,7 +44,8 @@ final class VoterFile {
     /** Both are on disk when it returns. Writes only after a change. */
     void save(Election.Vote nextVote, Ledger nextLedger) throws IOException {
         if (!nextVote.equals(vote) || !nextLedger.equals(ledger)) {
-            ObjectNode saved = json.createObjectNode().put("term", nextVote.term()).put("master", nextVote.master());
+            ObjectNode saved =
+                    json.createObjectNode().put("term", nextVote.term()).put("master", nextVote.master());
             directory.write(NAME, json.text(saved.set("ledger", nextLedger.toJson())));
             vote = nextVote;
             ledger = nextLedger;

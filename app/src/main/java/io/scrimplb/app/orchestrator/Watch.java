@@ -39,7 +39,9 @@ final class Watch {
     Watch(Surroundings around, Agent agent, OrchestratorConfig config) {
         this.around = around;
         this.agent = agent;
-        this.applications = config.groups().stream().flatMap(group -> group.application().stream()).toList();
+        this.applications = config.groups().stream()
+                .flatMap(group -> group.application().stream())
+                .toList();
     }
 
     /** Sends a heartbeat to each load balancer of the share. Backends tell their load without being asked. */
@@ -48,7 +50,8 @@ final class Watch {
         applications.forEach(question::add);
         for (Member member : share) {
             if (member.role() == Role.BACKEND) {
-                Map<String, Double> figures = Reading.figuresOf(around.conditions().hostLoad(member.id()));
+                Map<String, Double> figures =
+                        Reading.figuresOf(around.conditions().hostLoad(member.id()));
                 unreported.put(member.id(), new Reading(true, true, figures));
             } else if (member.id().equals(self)) {
                 unreported.put(self, agent.read(applications));
@@ -95,21 +98,27 @@ final class Watch {
         Map<String, String> ids = new HashMap<>();
         status.members().forEach(member -> ids.put(member.handle(), member.id()));
         Map<String, Map<String, Boolean>> found = new HashMap<>();
-        status.applications().stream().filter(each -> applications.contains(each.name())).forEach(application -> {
-            Map<String, Boolean> fit = new HashMap<>();
-            for (EndpointStatus endpoint : application.endpoints()) {
-                fit.merge(ids.getOrDefault(endpoint.member(), ""), endpoint.facts().isEmpty(), Boolean::logicalOr);
-            }
-            found.put(application.name(), fit);
-        });
+        status.applications().stream()
+                .filter(each -> applications.contains(each.name()))
+                .forEach(application -> {
+                    Map<String, Boolean> fit = new HashMap<>();
+                    for (EndpointStatus endpoint : application.endpoints()) {
+                        fit.merge(
+                                ids.getOrDefault(endpoint.member(), ""),
+                                endpoint.facts().isEmpty(),
+                                Boolean::logicalOr);
+                    }
+                    found.put(application.name(), fit);
+                });
         offers = found;
     }
 
     Census census(ClusterView view, Map<String, Double> answers) {
         Map<String, Reading> readings = new HashMap<>();
         reported.forEach((id, taken) -> readings.put(id, taken.reading()));
-        List<Member> present =
-                view.members().stream().filter(member -> !view.suspected().contains(member.id())).toList();
+        List<Member> present = view.members().stream()
+                .filter(member -> !view.suspected().contains(member.id()))
+                .toList();
         return new Census(present, readings, offers, answers);
     }
 }

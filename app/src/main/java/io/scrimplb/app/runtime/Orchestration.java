@@ -73,7 +73,8 @@ final class Orchestration implements MembershipEvents, AutoCloseable {
     }
 
     private Surroundings surroundings(Membership joined) {
-        StateDirectory state = new StateDirectory(ConfigMapper.state(config.loadBalancer().tls()));
+        StateDirectory state =
+                new StateDirectory(ConfigMapper.state(config.loadBalancer().tls()));
         return new Surroundings(joined, status, conditions, entries::leaveOutOfDns, fleet::tell, state);
     }
 

@@ -18,6 +18,7 @@ import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -114,6 +115,18 @@ class MemberConditionsTest {
 
         await().until(() -> !answers.isEmpty());
         assertThat(answers).extracting(DrainProgress::number).containsOnly(8L);
+    }
+
+    @Test
+    void aRetiredBackendDrainsWhateverItTellsLater() {
+        conditions.known(KNOWN);
+
+        conditions.retire(WEB);
+        conditions.conditionChanged(WEB, new BackendCondition(Optional.empty(), Set.of(), Optional.empty()));
+
+        await().until(() -> proxy.traffic().conditions().stream()
+                .flatMap(upstream -> upstream.endpoints().stream())
+                .anyMatch(endpoint -> endpoint.facts().containsKey(EndpointFact.LEAVING)));
     }
 
     private static BackendCondition draining(long number) {

@@ -1,5 +1,8 @@
 package io.scrimplb.app.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.membership.Role;
 import java.nio.file.Files;
@@ -9,8 +12,6 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 class OrchestratorConfigTest {
     @TempDir
@@ -30,26 +31,31 @@ class OrchestratorConfigTest {
                         'min': 3, 'max': 2, 'actuator': {'type': 'hetzner', 'start': 'x'},
                         'rules': [{'metric': 'cpu', 'above': 50, 'below': 50}, {'query': 'up', 'above': 2, 'below': 1}],
                         'applications': [{'name': 'shop'}]"""))
-                .isInstanceOfSatisfying(ConfigException.class, e -> assertThat(e.problems().toString())
-                        .contains(
-                                "voters: is required",
-                                "max: is less than min",
-                                "token: is required",
-                                "must be less than above",
-                                "needs the key prometheus",
-                                "applications[0].max: is required",
-                                "applications[0].actuator: is required"));
+                .isInstanceOfSatisfying(
+                        ConfigException.class,
+                        e -> assertThat(e.problems().toString())
+                                .contains(
+                                        "voters: is required",
+                                        "max: is less than min",
+                                        "token: is required",
+                                        "must be less than above",
+                                        "needs the key prometheus",
+                                        "applications[0].max: is required",
+                                        "applications[0].actuator: is required"));
     }
 
     @Test
     void tokensAreNeverShown() throws Exception {
-        String actuator = "'max': 2, 'actuator': {'type': 'webhook', 'url': 'https://h', 'token': 'hush', 'start': 'x'}";
-        LoadedConfig loaded = load("'voters': 1, " + actuator + ", 'applications': [{'name': 'shop', " + actuator + "}]");
+        String actuator =
+                "'max': 2, 'actuator': {'type': 'webhook', 'url': 'https://h', 'token': 'hush', 'start': 'x'}";
+        LoadedConfig loaded =
+                load("'voters': 1, " + actuator + ", 'applications': [{'name': 'shop', " + actuator + "}]");
 
         assertThat(loaded.config().loadBalancer().orchestrator().orElseThrow().groups())
                 .extracting(Group::name)
                 .containsExactly("load balancers", "application shop");
         assertThat(loaded.config().toString()).doesNotContain("hush");
-        assertThat(ScrimpSchema.isSecret("load-balancer-config.orchestrator.applications[0].actuator.token")).isTrue();
+        assertThat(ScrimpSchema.isSecret("load-balancer-config.orchestrator.applications[0].actuator.token"))
+                .isTrue();
     }
 }

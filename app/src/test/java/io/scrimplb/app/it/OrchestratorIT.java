@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.LocalHttp;
 import java.nio.file.Files;
@@ -11,7 +13,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /** An orchestrator on its own scales the backends of an application, in a cluster with a secret and without a database. */
 @Timeout(300)
@@ -51,7 +52,8 @@ class OrchestratorIT {
                      "rules": [{"query": "load", "above": 70, "below": 30}, {"metric": "p99", "above": 900000, "below": 800000}],
                      "sustain": "1s", "cool-down": "1s", "drain-time": "1s",
                      "actuator": {"type": "process", "start": "exec sh %s"}}]}}}
-                """.formatted(Ports.any(), admin, listen, prometheus.url(), start));
+                """.formatted(
+                        Ports.any(), admin, listen, prometheus.url(), start));
         String secret = ClusterSecret.generate().reveal();
         Scrimp orchestrator = rig.scrimp("orchestrator", "-c", file.toString())
                 .environment("SCRIMP_CLUSTER_SECRET", secret)
@@ -61,7 +63,9 @@ class OrchestratorIT {
         orchestrator.awaitLog("load is 90, above 70");
         orchestrator.awaitLog("but max is reached");
         Waiting.routed(listen, "shop.test", "newer");
-        assertThat(new Admin(admin).get("/api/v1/status").body()).as("the limits of the token").contains("65535");
+        assertThat(new Admin(admin).get("/api/v1/status").body())
+                .as("the limits of the token")
+                .contains("65535");
 
         load.set(10);
         List<String> answers = new ArrayList<>();

@@ -60,7 +60,7 @@ final class PostgresServer implements AutoCloseable {
         Files.writeString(
                 made.directory.resolve("data/postgresql.conf"),
                 "fsync = off\nshared_buffers = 16MB\nunix_socket_directories = ''\nlisten_addresses = '"
- + (host.isEmpty() ? "127.0.0.1" : "*") + "'\n"
+                        + (host.isEmpty() ? "127.0.0.1" : "*") + "'\n"
                         + "wal_retrieve_retry_interval = 200ms\nwal_keep_size = 256MB\n",
                 StandardOpenOption.APPEND);
         made.start();

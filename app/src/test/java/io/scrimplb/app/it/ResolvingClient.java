@@ -15,7 +15,6 @@ import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-
 import java.util.concurrent.locks.LockSupport;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
@@ -43,7 +42,8 @@ final class ResolvingClient {
             client.resolve(args[0], args[1]);
         }
         client.report();
-        var unused = threads.scheduleWithFixedDelay(() -> client.resolve(args[0], args[1]), 0, 500, TimeUnit.MILLISECONDS);
+        var unused =
+                threads.scheduleWithFixedDelay(() -> client.resolve(args[0], args[1]), 0, 500, TimeUnit.MILLISECONDS);
         threads.execute(client::request);
         BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String line = in.readLine(); line != null; line = in.readLine()) {
@@ -66,7 +66,9 @@ final class ResolvingClient {
         try {
             InitialDirContext dns = new InitialDirContext(settings);
             Attribute records = dns.getAttributes(name, new String[] {"A"}).get("A");
-            addresses = Collections.list(records.getAll()).stream().map(String::valueOf).toList();
+            addresses = Collections.list(records.getAll()).stream()
+                    .map(String::valueOf)
+                    .toList();
             dns.close();
         } catch (NamingException e) {
             count("queries without answer");

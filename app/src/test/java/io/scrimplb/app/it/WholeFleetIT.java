@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -17,7 +19,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
 
 /**
  * All parts together, each on a host of its own: two name servers behind a virtual IP, three load balancers with orchestrators, PostgreSQL,
@@ -58,16 +59,21 @@ class WholeFleetIT {
         long start = kill(master);
         String next = awaitMaster();
         Figures.tell("another master after the master is killed", Figures.since(start));
-        Waiting.until("it has a later term", () -> status(awaitMaster()).path("fencing-term").asLong() > term);
+        Waiting.until(
+                "it has a later term",
+                () -> status(awaitMaster()).path("fencing-term").asLong() > term);
         Figures.tell("the new master has the lease", Figures.since(start));
         awaitOutOfDns(master, start);
         Waiting.patiently("a replacement is in DNS", () -> handedOut().size() >= 3);
         Figures.tell("a replacement is in DNS", Figures.since(start));
         assertLittleHarm("the master");
 
-        String worker = orchestrators().filter(host -> !host.equals(next)).findFirst().orElseThrow();
+        String worker =
+                orchestrators().filter(host -> !host.equals(next)).findFirst().orElseThrow();
         start = kill(worker);
-        Waiting.until("one has all shares", () -> status(next).path("workers").toString().equals("[\"" + next + "\"]"));
+        Waiting.until(
+                "one has all shares",
+                () -> status(next).path("workers").toString().equals("[\"" + next + "\"]"));
         Figures.tell("the share of a killed worker is taken over", Figures.since(start));
         awaitOutOfDns(worker, start);
         Waiting.patiently("a replacement is in DNS", () -> handedOut().size() >= 3);
@@ -81,7 +87,9 @@ class WholeFleetIT {
 
         database.stop();
         start = System.nanoTime();
-        Waiting.until("the master holds still", () -> status(next).path("obstacle").asText().contains("database"));
+        Waiting.until(
+                "the master holds still",
+                () -> status(next).path("obstacle").asText().contains("database"));
         Figures.tell("the master tells that the database is away", Figures.since(start));
         assertNoHarm("the database is killed");
 
@@ -106,7 +114,8 @@ class WholeFleetIT {
         start = System.nanoTime();
         Waiting.patiently("it leaves DNS", () -> !handedOut().contains(address("new1")));
         Figures.tell("load falls: it is out of DNS", Figures.since(start));
-        Waiting.patiently("it is removed", () -> log(" is removed") && processesOn("new1").isEmpty());
+        Waiting.patiently(
+                "it is removed", () -> log(" is removed") && processesOn("new1").isEmpty());
         Figures.tell("load falls: it is removed", Figures.since(start));
         assertNoHarm("it is drained and removed");
         assertThat(log("above 12")).isTrue();
@@ -144,8 +153,18 @@ class WholeFleetIT {
         rig.applications(fabric, "apps", "a=7001", "b=7002", "c=7003", "d=7004", "e=7005");
         for (int port = 7001; port <= 7005; port++) {
             String app = "shop=" + port + ",shop.test";
-            rig.scrimp("backend", "--join", address("lb1"), "--join", address("dns1"), "--join", address("dns2"),
-                            "--app", app, "--admin-address", "off")
+            rig.scrimp(
+                            "backend",
+                            "--join",
+                            address("lb1"),
+                            "--join",
+                            address("dns1"),
+                            "--join",
+                            address("dns2"),
+                            "--app",
+                            app,
+                            "--admin-address",
+                            "off")
                     .environment("SCRIMP_CLUSTER_NAME", "fleet")
                     .under(fabric.on("apps"))
                     .start();
@@ -157,10 +176,13 @@ class WholeFleetIT {
                     () -> Admin.endpoints(get(host, "status"), "shop", false).size() == 5);
         }
         Waiting.patiently("three are in DNS", () -> handedOut().size() == 3);
-        Waiting.patiently("all three work", () -> status(awaitMaster()).path("workers").size() == 3);
+        Waiting.patiently(
+                "all three work", () -> status(awaitMaster()).path("workers").size() == 3);
         client = rig.main(ResolvingClient.class, fabric, "client", VIRTUAL, ZONE);
         Waiting.until("the client gets answers", () -> report().contains("from"));
-        Waiting.until("it respects the lease", () -> status(awaitMaster()).path("obstacle").asText().contains("has the lease"));
+        Waiting.until(
+                "it respects the lease",
+                () -> status(awaitMaster()).path("obstacle").asText().contains("has the lease"));
         database.psql("scrimp_owner", "UPDATE scrimp.orchestrator SET expires = now()");
     }
 
@@ -178,12 +200,12 @@ class WholeFleetIT {
             script.append("mkdir '%s' 2>/dev/null && exec '%s' $JOIN\n"
                     .formatted(directory.resolve(host + ".taken"), String.join("' '", command)));
         }
-        String orchestrating = config("lb", """
+        String orchestrating =
+                config("lb", """
                 , "orchestrator": {"min": 3, "max": 4, "prometheus": "http://%s:9090",
                   "rules": [{"query": "sum(rate(scrimp_requests_total[4s]))", "above": 12, "below": 9}],
                   "sustain": "3s", "cool-down": "1s", "drain-time": "2s",
-                  "actuator": {"type": "process", "start": "exec sh %s"}}""".formatted(
-                        address("data"), Files.writeString(directory.resolve("buy"), script)));
+                  "actuator": {"type": "process", "start": "exec sh %s"}}""".formatted(address("data"), Files.writeString(directory.resolve("buy"), script)));
         for (String host : List.of("dns1", "dns2", "lb1", "lb2", "lb3")) {
             Scrimp started = rig.scrimp("lb", "-c", FIRST.contains(host) ? orchestrating : names)
                     .environment("HOSTNAME", host)
@@ -274,14 +296,18 @@ class WholeFleetIT {
     private String awaitMaster() {
         AtomicReference<String> master = new AtomicReference<>();
         Waiting.until("there is a master", () -> {
-            master.set(status(orchestrators().findFirst().orElseThrow()).path("master").asText());
+            master.set(status(orchestrators().findFirst().orElseThrow())
+                    .path("master")
+                    .asText());
             return running.containsKey(master.get());
         });
         return master.get();
     }
 
     private boolean log(String words) {
-        return orchestrators().flatMap(host -> running.get(host).stderr().stream()).anyMatch(line -> line.contains(words));
+        return orchestrators()
+                .flatMap(host -> running.get(host).stderr().stream())
+                .anyMatch(line -> line.contains(words));
     }
 
     private Set<String> handedOut() throws IOException {

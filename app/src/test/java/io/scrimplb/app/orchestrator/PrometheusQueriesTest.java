@@ -1,12 +1,13 @@
 package io.scrimplb.app.orchestrator;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.testing.LocalHttp;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class PrometheusQueriesTest {
     private static final String SAMPLE = "{\"metric\":{},\"value\":[1,\"%s\"]}";
@@ -21,7 +22,8 @@ class PrometheusQueriesTest {
             assertThat(queries.values(15_000)).isEqualTo(Map.of("a + b", 12.5));
             assertThat(queries.values(15_001)).isEmpty();
 
-            for (String useless : List.of("", SAMPLE.formatted("NaN"), SAMPLE.formatted("+Inf"), result + "," + result)) {
+            for (String useless :
+                    List.of("", SAMPLE.formatted("NaN"), SAMPLE.formatted("+Inf"), result + "," + result)) {
                 result.set(useless);
                 queries.ask(() -> 0);
                 assertThat(queries.values(0)).isEmpty();

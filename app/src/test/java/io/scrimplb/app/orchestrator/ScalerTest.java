@@ -1,5 +1,7 @@
 package io.scrimplb.app.orchestrator;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.app.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.config.OrchestratorConfig.Rule;
@@ -17,7 +19,6 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
-import static org.assertj.core.api.Assertions.assertThat;
 
 class ScalerTest {
     private static final Timing TIMING = new Timing(
@@ -27,7 +28,8 @@ class ScalerTest {
             Duration.ofSeconds(20),
             Duration.ofSeconds(200));
     private static final Rule CPU = new Rule(Optional.of(Metric.CPU), Optional.empty(), 70, 50);
-    private static final Group GROUP = new Group(Optional.empty(), List.of(), 1, 3, List.of(CPU), TIMING, Optional.empty());
+    private static final Group GROUP =
+            new Group(Optional.empty(), List.of(), 1, 3, List.of(CPU), TIMING, Optional.empty());
 
     private Scaler scaler = new Scaler(GROUP, false, new Random(1), 0);
     private Ledger ledger = Ledger.EMPTY;
@@ -44,8 +46,10 @@ class ScalerTest {
         for (int i = 0; i < seconds; i++) {
             now += 1_000;
             Map<String, Reading> readings = new HashMap<>();
-            cpu.forEach((name, value) -> readings.put(name, Reading.of(new Reading(true, true, Map.of("/cpu", value)).toJson())));
-            Census census = new Census(cpu.keySet().stream().map(Simulation::member).toList(), readings, Map.of(), Map.of());
+            cpu.forEach((name, value) ->
+                    readings.put(name, Reading.of(new Reading(true, true, Map.of("/cpu", value)).toJson())));
+            Census census =
+                    new Census(cpu.keySet().stream().map(Simulation::member).toList(), readings, Map.of(), Map.of());
             scaler.next(ledger, census, true, true, now).ifPresent(step -> {
                 ledger = Ledger.of(step.ledger().toJson());
                 step.event().ifPresent(event -> events.add(event.kind() + ": " + event.message()));
@@ -81,7 +85,8 @@ class ScalerTest {
         String name = buyOne();
         assertThat(events)
                 .containsExactly(
-                        "machine-ordered: adds " + name + ": cpu is 90, above 70", "machine-joined: " + name + " serves");
+                        "machine-ordered: adds " + name + ": cpu is 90, above 70",
+                        "machine-joined: " + name + " serves");
         cpu.replaceAll((each, value) -> 90.0);
         run(55);
         assertThat(calls).hasSize(1);
@@ -131,7 +136,10 @@ class ScalerTest {
         run(195);
         assertThat(calls).hasSize(1);
         run(500);
-        assertThat(calls).extracting(call -> call.machine().name()).hasSize(3).containsOnly(calls.get(0).machine().name());
+        assertThat(calls)
+                .extracting(call -> call.machine().name())
+                .hasSize(3)
+                .containsOnly(calls.get(0).machine().name());
     }
 
     @Test

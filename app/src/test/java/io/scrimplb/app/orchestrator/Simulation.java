@@ -1,9 +1,10 @@
 package io.scrimplb.app.orchestrator;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.config.OrchestratorConfig;
 import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.app.config.OrchestratorConfig.Rule;
 import io.scrimplb.app.config.OrchestratorConfig.Timing;
-import io.scrimplb.app.config.OrchestratorConfig;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
@@ -14,12 +15,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
-
-import java.util.PriorityQueue;
 
 /** Orchestrators, a network, a database and a cloud, with a fake clock. Each orchestrator is also one of the operator's load balancers. */
 final class Simulation {
@@ -198,15 +198,16 @@ final class Simulation {
             if (beat.isEmpty() || side != to.side || to.deaf || random.nextDouble() < loss) {
                 return;
             }
-            MajorityStore.Copy copy = majority.copyFor(to.id);
+            ObjectNode note = beat.get().toJson();
+            majority.copyFor(to.id).writeTo(note);
             String from = id;
             String receiver = to.id;
             after(1 + random.nextInt(60), () -> {
                 long arrived = to.clock();
                 if (to.id.equals(receiver) && to.alive) {
                     to.inbox.add(() -> {
-                        if (to.election.heard(from, beat.get(), arrived)) {
-                            to.majority.heard(from, copy);
+                        if (to.election.heard(from, Beat.of(note), arrived)) {
+                            to.majority.heard(from, MajorityStore.Copy.of(note));
                         }
                     });
                 }
@@ -264,7 +265,8 @@ final class Simulation {
             read = Optional.empty();
             if (databaseUp && node.election.isMaster()) {
                 if (holder.equals(node.id)) {
-                    row = proposed.filter(next -> next.version().equals(row.next(row.version().term()).version()))
+                    row = proposed.filter(next -> next.version()
+                                    .equals(row.next(row.version().term()).version()))
                             .orElse(row);
                 } else if (expires < now) {
                     holder = node.id;

@@ -55,8 +55,7 @@ public final class JsonApi {
         if (!token.isEmpty()) {
             request.header("Authorization", "Bearer " + token);
         }
-        SeedHttp.Reply reply = http.send(request
-                .header("Content-Type", "application/json")
+        SeedHttp.Reply reply = http.send(request.header("Content-Type", "application/json")
                 .method(
                         method,
                         body == null
@@ -65,7 +64,8 @@ public final class JsonApi {
                 .build());
         JsonNode answer = parse(reply.body());
         if (reply.status() / 100 != 2) {
-            throw new StatusException(reply.status(), (method + " " + path).strip() + " got status " + reply.status() + reason(answer));
+            throw new StatusException(
+                    reply.status(), (method + " " + path).strip() + " got status " + reply.status() + reason(answer));
         }
         return answer;
     }

@@ -29,7 +29,8 @@ public interface Actuator {
             case COMMAND -> new CommandActuator(config.command().orElseThrow());
             case WEBHOOK -> new WebhookActuator(new JsonApi(config.url().orElseThrow(), config.token()));
             case PROCESS -> new ProcessActuator(directory);
-            case DIGITALOCEAN -> new DigitalOceanActuator(api(config, "https://api.digitalocean.com/v2"), config.server());
+            case DIGITALOCEAN ->
+                new DigitalOceanActuator(api(config, "https://api.digitalocean.com/v2"), config.server());
             case HETZNER -> new HetznerActuator(api(config, "https://api.hetzner.cloud/v1"), config.server());
         };
     }

@@ -27,7 +27,8 @@ final class DigitalOceanActuator implements Actuator {
         droplet.put("name", order.name()).put("region", server.region()).put("size", server.size());
         droplet.put("user_data", order.script()).set("image", MachineRequests.idOrName(server.image()));
         droplet.putArray("tags").add(MachineRequests.MARK);
-        droplet.putArray("ssh_keys").addAll(server.sshKeys().stream().map(MachineRequests::idOrName).toList());
+        droplet.putArray("ssh_keys")
+                .addAll(server.sshKeys().stream().map(MachineRequests::idOrName).toList());
         if (!server.network().isEmpty()) {
             droplet.put("vpc_uuid", server.network());
         }
@@ -37,7 +38,9 @@ final class DigitalOceanActuator implements Actuator {
     @Override
     public void remove(String name, long term) throws IOException {
         for (JsonNode droplet : marked()) {
-            boolean marked = droplet.path("tags").valueStream().anyMatch(tag -> tag.asText().equals(MachineRequests.MARK));
+            boolean marked = droplet.path("tags")
+                    .valueStream()
+                    .anyMatch(tag -> tag.asText().equals(MachineRequests.MARK));
             if (marked && droplet.path("name").asText().equals(name)) {
                 MachineRequests.delete(api, "/droplets", droplet);
             }

@@ -9,12 +9,11 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
-
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 
 /**
  * Runs each machine as a process of this host; Linux only. A variable in their environment marks the processes of a machine. So any
@@ -40,7 +39,9 @@ final class ProcessActuator implements Actuator {
         environment.keySet().removeIf(key -> key.startsWith("SCRIMP_") || key.equals("NOTIFY_SOCKET"));
         environment.putAll(order.environment());
         environment.put(MARK, order.name());
-        environment.put("STATE_DIRECTORY", directory.resolve(order.name()).toAbsolutePath().toString());
+        environment.put(
+                "STATE_DIRECTORY",
+                directory.resolve(order.name()).toAbsolutePath().toString());
         try {
             builder.start();
         } catch (IOException e) {
@@ -50,10 +51,13 @@ final class ProcessActuator implements Actuator {
 
     @Override
     public void remove(String name, long term) throws IOException {
-        List<ProcessHandle> processes = ProcessHandle.allProcesses().filter(each -> isPartOf(each, name)).toList();
+        List<ProcessHandle> processes = ProcessHandle.allProcesses()
+                .filter(each -> isPartOf(each, name))
+                .toList();
         processes.forEach(ProcessHandle::destroy);
         try {
-            CompletableFuture.allOf(processes.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
+            CompletableFuture.allOf(
+                            processes.stream().map(ProcessHandle::onExit).toArray(CompletableFuture<?>[]::new))
                     .get(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {
             processes.forEach(ProcessHandle::destroyForcibly);
@@ -73,7 +77,8 @@ final class ProcessActuator implements Actuator {
     private static boolean isPartOf(ProcessHandle process, String name) {
         try {
             Path file = Path.of("/proc", Long.toString(process.pid()), "environ");
-            return ("\0" + Files.readString(file, StandardCharsets.ISO_8859_1)).contains("\0" + MARK + "=" + name + "\0");
+            return ("\0" + Files.readString(file, StandardCharsets.ISO_8859_1))
+                    .contains("\0" + MARK + "=" + name + "\0");
         } catch (IOException e) {
             // It has ended, or it belongs to another user.
             return false;

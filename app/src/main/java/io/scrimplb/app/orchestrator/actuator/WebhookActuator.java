@@ -15,7 +15,8 @@ final class WebhookActuator implements Actuator {
 
     @Override
     public void add(Order order) throws IOException {
-        MachineRequests.create(api, "", message("add", order.name(), order.term()).put("script", order.script()));
+        MachineRequests.create(
+                api, "", message("add", order.name(), order.term()).put("script", order.script()));
     }
 
     @Override
@@ -24,6 +25,10 @@ final class WebhookActuator implements Actuator {
     }
 
     private static ObjectNode message(String action, String name, long term) {
-        return JsonNodeFactory.instance.objectNode().put("action", action).put("name", name).put("term", term);
+        return JsonNodeFactory.instance
+                .objectNode()
+                .put("action", action)
+                .put("name", name)
+                .put("term", term);
     }
 }

@@ -1,9 +1,13 @@
 package io.scrimplb.app.orchestrator.actuator;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.OrchestratorConfig;
+import io.scrimplb.app.config.OrchestratorConfig.ProviderType;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
 import java.net.URI;
@@ -15,10 +19,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-
-import io.scrimplb.app.config.OrchestratorConfig.ProviderType;
 
 /**
  * The answers have the shapes of github.com/digitalocean/openapi (specification/resources/droplets) and of the reference of the Hetzner
@@ -68,7 +68,8 @@ class ActuatorTest {
     }
 
     private void assertOrdered(String json) throws IOException {
-        assertThat(bodies.get(0)).isEqualTo(((ObjectNode) JSON.readTree(json)).put("name", NAME).put("user_data", SCRIPT));
+        assertThat(bodies.get(0))
+                .isEqualTo(((ObjectNode) JSON.readTree(json)).put("name", NAME).put("user_data", SCRIPT));
     }
 
     @Test
@@ -117,7 +118,9 @@ class ActuatorTest {
     void onlyAClearRefusalMeansThatNothingWasMade() throws Exception {
         String error = " {\"error\": {\"code\": \"%s\", \"message\": \"no, key\"}}";
         try (LocalHttp api = serve(
-                "403" + error.formatted("resource_limit_exceeded"), "409" + error.formatted("uniqueness_error"), "504 x")) {
+                "403" + error.formatted("resource_limit_exceeded"),
+                "409" + error.formatted("uniqueness_error"),
+                "504 x")) {
             Actuator actuator = actuator(ProviderType.HETZNER, api.url());
             assertThatThrownBy(() -> actuator.add(ORDER))
                     .isInstanceOf(RefusedException.class)
@@ -145,10 +148,12 @@ class ActuatorTest {
         Actuator actuator = actuator(ProviderType.COMMAND, "http://unused");
         assertThatThrownBy(() -> actuator.add(ORDER)).isInstanceOf(RefusedException.class);
 
-        Path command = Files.writeString(directory.resolve("command"), "#!/bin/sh\n{ echo \"$@\"; cat; } >>\"$0.log\"\n");
+        Path command =
+                Files.writeString(directory.resolve("command"), "#!/bin/sh\n{ echo \"$@\"; cat; } >>\"$0.log\"\n");
         assertThat(command.toFile().setExecutable(true)).isTrue();
         actuator.add(ORDER);
         actuator.remove(NAME, 8);
-        assertThat(directory.resolve("command.log")).hasContent("add " + NAME + " 7\n" + SCRIPT + "\nremove " + NAME + " 8");
+        assertThat(directory.resolve("command.log"))
+                .hasContent("add " + NAME + " 7\n" + SCRIPT + "\nremove " + NAME + " 8");
     }
 }
