@@ -34,6 +34,10 @@ record Demand(Kind kind, String reason) {
         if (serving.size() > group.max()) {
             return new Demand(Kind.FEWER, "there are " + serving.size() + ", and max is " + group.max());
         }
+        if (serving.isEmpty()
+                && group.rules().stream().allMatch(rule -> rule.metric().isPresent())) {
+            return new Demand(Kind.UNKNOWN, "no machine is known to be ready");
+        }
         List<String> values = new ArrayList<>();
         List<String> missing = new ArrayList<>();
         boolean spare = serving.size() > group.min();

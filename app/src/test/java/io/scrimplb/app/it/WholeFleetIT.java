@@ -200,10 +200,14 @@ class WholeFleetIT {
             script.append("mkdir '%s' 2>/dev/null && exec '%s' $JOIN\n"
                     .formatted(directory.resolve(host + ".taken"), String.join("' '", command)));
         }
+        // The rules over metrics never add. But nothing is removed unless the heartbeats bring their figures from every
+        // load balancer.
         String orchestrating =
                 config("lb", """
                 , "orchestrator": {"min": 3, "max": 4, "prometheus": "http://%s:9090",
-                  "rules": [{"query": "sum(rate(scrimp_requests_total[4s]))", "above": 12, "below": 9}],
+                  "rules": [{"query": "sum(rate(scrimp_requests_total[4s]))", "above": 12, "below": 9},
+                    {"metric": "cpu", "above": 999, "below": 101}, {"metric": "memory", "above": 999, "below": 101},
+                    {"metric": "bandwidth", "above": 999, "below": 99}, {"metric": "connections", "above": 999, "below": 99}],
                   "sustain": "3s", "cool-down": "1s", "drain-time": "2s",
                   "actuator": {"type": "process", "start": "exec sh %s"}}""".formatted(address("data"), Files.writeString(directory.resolve("buy"), script)));
         for (String host : List.of("dns1", "dns2", "lb1", "lb2", "lb3")) {

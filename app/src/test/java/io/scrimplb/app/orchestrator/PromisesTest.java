@@ -115,6 +115,18 @@ class PromisesTest {
     }
 
     @Test
+    void aMasterThatIsCutOffWhileItDecidesDoesNotBuyBesideItsSuccessor() {
+        forSeeds(seed -> {
+            Simulation fleet = settled(seed, 3, 1, 20, false);
+            fleet.load = () -> fleet.booted() == 0 ? 90.0 : 50.0;
+            fleet.run(500 + fleet.random.nextInt(2_500));
+            fleet.masters().get(0).side = 1;
+            fleet.run(30_000);
+            assertThat(fleet.ordered).hasSizeLessThan(2);
+        });
+    }
+
+    @Test
     void withoutADatabaseEqualHalvesWatchButDoNotBuy() {
         forSeeds(seed -> {
             Simulation fleet = settled(seed, 4, 4, 9, false);
