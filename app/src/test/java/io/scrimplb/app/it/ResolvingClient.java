@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import javax.naming.NamingException;
 import javax.naming.directory.Attribute;
@@ -23,11 +24,12 @@ import javax.naming.directory.InitialDirContext;
 /**
  * A client on a host of its own. It resolves a name twice a second, and tries the addresses in turn until one accepts its connection, as
  * browsers do. It repeats no request. On its input, a number sets the requests per second, and any other word makes it print that word and
- * what it has seen since the last one.
+ * what it has seen since the last one; or, if the word begins with {@code answers}, the number of all good answers.
  */
 final class ResolvingClient {
     private volatile List<String> addresses = List.of();
     private volatile int rate = 5;
+    private final AtomicInteger answers = new AtomicInteger();
     private final Map<String, Integer> seen = new TreeMap<>();
     private long answered = System.nanoTime();
     private long longestGap;
@@ -49,6 +51,8 @@ final class ResolvingClient {
         for (String line = in.readLine(); line != null; line = in.readLine()) {
             if (line.matches("[0-9]+")) {
                 client.rate = Integer.parseInt(line);
+            } else if (line.startsWith("answers")) {
+                System.out.println(line + " " + client.answers);
             } else {
                 System.out.println(line + " " + client.report());
             }
@@ -109,6 +113,7 @@ final class ResolvingClient {
         if (what.startsWith("from")) {
             longestGap = Math.max(longestGap, System.nanoTime() - answered);
             answered = System.nanoTime();
+            answers.incrementAndGet();
         }
     }
 

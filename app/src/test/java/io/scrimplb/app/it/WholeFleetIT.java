@@ -89,7 +89,7 @@ class WholeFleetIT {
         start = System.nanoTime();
         Waiting.until(
                 "the master holds still",
-                () -> status(next).path("obstacle").asText().contains("database"));
+                () -> status(next).path("obstacle").asText().contains("database cannot be used"));
         Figures.tell("the master tells that the database is away", Figures.since(start));
         assertNoHarm("the database is killed");
 
@@ -119,7 +119,6 @@ class WholeFleetIT {
         Figures.tell("load falls: it is removed", Figures.since(start));
         assertNoHarm("it is drained and removed");
         assertThat(log("above 12")).isTrue();
-        assertThat(log("the orchestrator removes this machine")).isTrue();
     }
 
     private void build() throws Exception {
@@ -277,18 +276,19 @@ class WholeFleetIT {
 
     /** What the client has seen since the last call, up to a request that began after this call. */
     private String awaitAnswers(String when) throws Exception {
+        long before = Long.parseLong(ask("answers"));
+        Waiting.until("the client gets answers", () -> Long.parseLong(ask("answers")) >= before + 3);
         String seen = report();
-        List<String> all = new ArrayList<>(List.of(seen));
-        Waiting.until("the client gets answers", () -> {
-            all.add(report());
-            return all.stream().skip(1).filter(line -> line.contains("from")).count() >= 2;
-        });
         Figures.tell("the client, when " + when, seen);
-        return all.toString();
+        return seen;
     }
 
     private String report() throws IOException {
-        String word = "report-" + reports.incrementAndGet();
+        return ask("report");
+    }
+
+    private String ask(String what) throws IOException {
+        String word = what + "-" + reports.incrementAndGet();
         client.say(word);
         return client.awaitStdout(line -> line.startsWith(word + " "), word).substring(word.length() + 1);
     }

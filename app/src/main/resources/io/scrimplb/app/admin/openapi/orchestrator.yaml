@@ -38,11 +38,14 @@ paths:
                         reason: {type: string}
         "404":
           description: This load balancer runs no orchestrator
+          content: {text/plain: {schema: {type: string}}}
   /api/v1/orchestrator/forget:
     post:
       summary: Makes the master stop counting the load balancers that are away
       responses:
         "202":
           description: It does so as soon as it may act
+          content: {text/plain: {schema: {type: string}}}
         "409":
           description: This load balancer is not the master
+          content: {text/plain: {schema: {type: string}}}
