@@ -5,36 +5,23 @@ import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.admin.AdminServer;
 import io.scrimplb.app.admin.AdminSources;
 import io.scrimplb.app.admin.Resource;
-import io.scrimplb.app.api.AnnouncementResources;
 import io.scrimplb.app.api.CertificateResources;
 import io.scrimplb.app.api.DrainResources;
 import io.scrimplb.app.api.ExplainResource;
-import io.scrimplb.app.api.RolloutResources;
 import io.scrimplb.app.api.StatusJson;
 import io.scrimplb.app.certificates.CertificateFileWatcher;
 import io.scrimplb.app.certificates.CertificateRegistry;
-import io.scrimplb.app.condition.MemberConditions;
 import io.scrimplb.app.config.LoadedConfig;
-import io.scrimplb.app.config.ParentsConfig;
-import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.console.ConsoleFiles;
 import io.scrimplb.app.control.ControlLoop;
 import io.scrimplb.app.control.ControlStatus;
 import io.scrimplb.app.fleet.AdminStatus;
 import io.scrimplb.app.handover.Inheritance;
-import io.scrimplb.app.health.SharedHealthChecks;
-import io.scrimplb.app.lease.LeaseService;
 import io.scrimplb.app.metrics.Metrics;
-import io.scrimplb.app.registry.LeasedApplication;
 import io.scrimplb.app.registry.Problem;
-import io.scrimplb.app.registry.Registry;
-import io.scrimplb.app.registry.SavedBackend;
-import io.scrimplb.app.registry.StaticApplication;
-import io.scrimplb.app.rollout.service.RolloutService;
 import io.scrimplb.app.state.StateDirectory;
 import io.scrimplb.app.store.ClusterStore;
-import io.scrimplb.app.tunnel.TunnelledBackends;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
@@ -52,10 +39,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,18 +59,12 @@ public final class LoadBalancer implements RunningRole {
     private final Metrics metrics = new Metrics();
     private final RequestLogs requestLogs;
     private final ProxyServer proxy;
-    private final SharedHealthChecks checks;
+    private final ControlSide routing;
     private final ControlLoop control;
-    private final TunnelledBackends tunnels;
-    private final LeaseService leases;
-    private final RolloutService rollouts;
-    private final MemberConditions conditions;
     private final CertificateRegistry certificates = new CertificateRegistry(Clock.systemUTC());
     private final CertificateFileWatcher certificateFiles = new CertificateFileWatcher(certificates);
-    private final SavedBackends savedBackends;
     private final ClusterStore store;
     private final StoreProblems storeProblems;
-    private final MissingCertificates missingCertificates;
     private final LoadBalancerStatus status;
     private final Readiness readiness;
     private final ClusterPresence cluster = new ClusterPresence();
@@ -94,7 +72,6 @@ public final class LoadBalancer implements RunningRole {
     private final EntryPoints entries;
     private final Orchestration orchestration;
     private final LoadBalancerDoctor doctor = new LoadBalancerDoctor(cluster);
-    private final @Nullable Parents parents;
     private @Nullable AdminServer admin;
     private volatile Optional<AcmeService> acme = Optional.empty();
     private volatile boolean released;
@@ -103,9 +80,7 @@ public final class LoadBalancer implements RunningRole {
         this.startedTls = loaded.config().loadBalancer().tls();
         this.listen = listen;
         StateDirectory state = new StateDirectory(ConfigMapper.state(startedTls));
-        this.savedBackends =
-                new SavedBackends(state, ClusterSetup.mark(loaded.config().cluster()), Clock.systemUTC());
-        this.missingCertificates =
+        MissingCertificates missingCertificates =
                 new MissingCertificates(certificates, startedTls.acme().isPresent(), Clock.systemUTC());
         this.status = new LoadBalancerStatus(loaded.config().cluster().secured(), certificates, missingCertificates);
         this.requestLogs = new RequestLogs(
@@ -116,28 +91,9 @@ public final class LoadBalancer implements RunningRole {
                 .withTokens(ClusterSetup.endpointTokens(loaded.config().cluster()))
                 .withAccessLog(requestLogs));
         proxy.handover().inherit(inheritance.sockets(), inheritance.ticketKeys());
-        this.checks = new SharedHealthChecks(proxy.healthChecks());
-        this.conditions = new MemberConditions(proxy.members(), cluster::progress);
-        Registry registry = new Registry(
-                ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, Set.of(), SharedConfig.EMPTY),
-                Clock.systemUTC(),
-                certificates.material());
-        ParentsConfig above = loaded.config().loadBalancer().parents().orElse(null);
-        this.parents = above == null
-                ? null
-                : new Parents(above, proxy, registry, certificates.material().fallback(), savedBackends.directory());
-        this.control = new ControlLoop(
-                registry,
-                new ControlResults(
-                        proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents),
-                ControlLoop.Timing.defaults(),
-                Clock.systemUTC());
-        this.tunnels = new TunnelledBackends(proxy, control);
-        String mark = ClusterSetup.mark(loaded.config().cluster());
-        this.leases =
-                new LeaseService(control, proxy.healthChecks(), savedBackends.directory(), mark, Clock.systemUTC());
-        this.rollouts = new RolloutService(
-                control, registry.rollouts(), proxy.traffic(), savedBackends.directory(), mark, Clock.systemUTC());
+        this.routing = new ControlSide(
+                loaded, listen, state, proxy, cluster, metrics, certificates, missingCertificates, () -> acme);
+        this.control = routing.control();
         this.config = new ConfigInForce(
                 loaded, listen, control, certificateFiles, () -> cluster.ownAddresses(adminAddress()));
         CertificateDelivery delivery = new CertificateDelivery(control);
@@ -154,7 +110,7 @@ public final class LoadBalancer implements RunningRole {
         this.fleet = new FleetMonitor(
                 this::adminStatus, () -> control.status().settled(), proxy, cluster, requestLogs.troubled(), config);
         this.orchestration = new Orchestration(
-                loaded.config(), proxy.traffic(), conditions, readiness, entries, fleet, this::adminStatus);
+                loaded.config(), proxy.traffic(), routing.conditions(), readiness, entries, fleet, this::adminStatus);
         store.listen(fleet.configurationChanges());
         certificates.listen(delivery::deliver);
         metrics.traffic(proxy.traffic());
@@ -162,7 +118,6 @@ public final class LoadBalancer implements RunningRole {
         metrics.buffers(held::takenBytes, held::bytes, held::closed);
         metrics.certificates(certificates::status);
         metrics.members(cluster::count);
-        metrics.tunnels(proxy.tunnels()::count);
         metrics.maintenance(() -> config.shared().closed(Instant.now()));
         metrics.shared(() -> control.status().registry().leases().size(), storeProblems::conflicts);
     }
@@ -203,37 +158,22 @@ public final class LoadBalancer implements RunningRole {
                 new AdminSources(readiness::notReady, metrics::scrape, StatusJson.of(this::adminStatus), resources()));
         // The cluster port first, so that no client is accepted if it is in use.
         acme = AutomaticCertificates.start(startedTls, certificates, metrics);
-        List<MembershipEvents> parts =
-                new ArrayList<>(List.of(tunnels, conditions, checks, leases, rollouts, store, doctor.outside()));
+        List<MembershipEvents> parts = new ArrayList<>(routing.parts());
+        parts.addAll(List.of(store, doctor.outside()));
         parts.addAll(fleet.parts());
         acme.ifPresent(parts::add);
         parts.addAll(List.of(entries, orchestration));
         cluster.join(loaded, new ClusterEvents(parts), this::forbidOwnAddresses);
         Membership joined = cluster.joined();
         acme.ifPresent(service -> service.connect(joined));
-        tunnels.connect(joined, loaded.config().loadBalancer().tlsEngine() != ProxyOptions.TlsEngine.JDK);
-        checks.connect(joined);
+        routing.connect(joined, loaded.config().loadBalancer());
         store.connect(joined);
         fleet.connect(joined);
-        leases.connect(joined, cluster.address().getAddress());
         certificateFiles.follow(ConfigMapper.files(loaded.config().loadBalancer()));
         metrics.membership(joined::stats);
         entries.start(joined);
         beforeServing.run();
-        List<StaticApplication> own = config.staticApplications();
-        List<SavedBackend> saved = savedBackends.open();
-        List<LeasedApplication> leased = leases.open();
-        rollouts.open(joined);
-        if (parents != null) {
-            parents.join(joined, listen.address());
-        }
-        if (own.isEmpty() && saved.isEmpty() && leased.isEmpty()) {
-            // Clients wait for the first answers of the backends instead of getting 503.
-            proxy.letWait();
-            CompletableFuture.delayedExecutor(Readiness.SETTLE_NANOS, TimeUnit.NANOSECONDS)
-                    .execute(proxy::accept);
-        }
-        control.start(config.policy(), own, saved, leased, certificates.material());
+        routing.start(joined, config, certificates.material());
         cluster.publish(loaded, metrics);
         fleet.start();
         orchestration.start(joined);
@@ -243,8 +183,7 @@ public final class LoadBalancer implements RunningRole {
 
     /** Starts another one with the present configuration, after {@link #release}. */
     LoadBalancer startAgain(Inheritance inheritance) throws StartException {
-        leases.restore();
-        savedBackends.restore();
+        routing.restore();
         return start(config.loaded(), listen, inheritance, () -> {});
     }
 
@@ -262,11 +201,10 @@ public final class LoadBalancer implements RunningRole {
         List<Resource> all = new ArrayList<>(ConfigurationApi.of(store, config, control, this::reloadConfiguration));
         all.add(new ExplainResource(proxy::explain, this::adminStatus).resource());
         all.addAll(fleet.resources());
-        all.addAll(RolloutResources.of(rollouts));
+        all.addAll(routing.resources());
         all.addAll(DrainResources.of(Optional.empty()));
         all.add(doctor.resource(proxy, this::adminStatus, fleet.experience(), config::loaded));
         all.add(CertificateResources.of(() -> acme));
-        all.addAll(new AnnouncementResources(leases, () -> control.status().listeners()).list());
         all.addAll(orchestration.resources());
         all.addAll(ConsoleFiles.resources());
         return all;
@@ -274,9 +212,8 @@ public final class LoadBalancer implements RunningRole {
 
     private AdminStatus adminStatus() {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
-        problems.addAll(tunnels.problems());
+        problems.addAll(routing.problems());
         problems.addAll(fleet.problems());
-        problems.addAll(parents == null ? List.of() : parents.problems());
         problems.addAll(entries.problems());
         problems.addAll(orchestration.problems());
         return status.adminStatus(control.status(), acme, proxy, problems);
@@ -347,22 +284,18 @@ public final class LoadBalancer implements RunningRole {
 
     /** Returns whether it was the only load balancer. */
     private boolean leaveCluster() {
-        if (parents != null) {
-            parents.leave();
-        }
+        routing.leaveParents();
         // Before leaving the cluster, so that other load balancers take over the orders.
         acme.ifPresent(AcmeService::close);
         // Before leaving the cluster, so that the proxy keeps its routes for requests in flight.
-        control.close();
-        // Nobody else would hear of changes and leases that are accepted here from now on.
+        routing.freeze();
+        // Nobody else would hear of changes that are accepted here from now on.
         store.close();
-        leases.close();
-        rollouts.close();
         cluster.withdraw();
         // The port of an only load balancer has to be open again soon.
         boolean only = cluster.count(Role.LOAD_BALANCER) <= 1;
         cluster.leave();
-        tunnels.close();
+        routing.left();
         return only;
     }
 
@@ -378,21 +311,16 @@ public final class LoadBalancer implements RunningRole {
         fleet.close();
         config.close();
         acme.ifPresent(AcmeService::close);
-        control.close();
-        if (parents != null) {
-            parents.close();
-        }
+        routing.stop();
         cluster.close();
-        tunnels.close();
+        routing.left();
         AdminServer server = admin;
         if (server != null) {
             server.close();
         }
         doctor.close();
         certificateFiles.close();
-        leases.close();
-        rollouts.close();
-        savedBackends.close();
+        routing.close();
         store.close();
     }
 
