@@ -209,7 +209,7 @@ public final class CertificateRegistry {
     }
 
     /** Says that a certificate has expired, expires soon or is not valid yet; empty if none of this is so. */
-    static Optional<String> dateProblem(X509Certificate leaf, Instant now) {
+    public static Optional<String> dateProblem(X509Certificate leaf, Instant now) {
         Instant start = leaf.getNotBefore().toInstant();
         Instant end = leaf.getNotAfter().toInstant();
         if (now.isBefore(start)) {

@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Model.CommandSpec;
 
-/** {@code scrimp orchestrator}: a load balancer that orchestrates, and that DNS never hands out. */
+/** {@code scrimp orchestrator}: a load balancer that orchestrates, opens no port for clients, and that DNS never hands out. */
 final class OrchestratorCommand implements Callable<Integer> {
     private final CommandContext context;
     private final CommandSpec spec;
@@ -40,6 +40,11 @@ final class OrchestratorCommand implements Callable<Integer> {
         if (config.config().loadBalancer().orchestrator().isEmpty()) {
             throw new CommandFailure(
                     ExitCode.CONFIGURATION, "load-balancer-config.orchestrator is missing; name its file with -c");
+        }
+        if (config.config().loadBalancer().parents().isPresent()) {
+            throw new CommandFailure(
+                    ExitCode.CONFIGURATION,
+                    "load-balancer-config.parents: an orchestrator on its own takes no requests; remove the key, or run 'scrimp lb'");
         }
         context.logWarnings(config);
         return context.roles().runLoadBalancer(config, false);

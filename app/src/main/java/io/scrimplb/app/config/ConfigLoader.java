@@ -65,7 +65,13 @@ public final class ConfigLoader {
         List<EffectiveValue> values = ScrimpSchema.withRoleDefaults(reader.effective(), root, request.role());
         List<String> notes = new ArrayList<>(ConfigWarnings.of(root, Instant.now()));
         notes.addAll(FileExposure.warnings(file, values, substitution.replaced(), environment));
-        return new LoadedConfig(ScrimpSchema.toConfig(root), file, values, notes, () -> load(request));
+        return new LoadedConfig(
+                ScrimpSchema.toConfig(root),
+                file,
+                values,
+                notes,
+                request.overrides().onlyOrchestrator(),
+                () -> load(request));
     }
 
     /** The file that {@link #load} would read. Empty if none is named and none is found. */

@@ -11,10 +11,16 @@ import java.util.Optional;
  * @param file the file that it was read from; empty if there is none
  * @param values all effective values in the order of the schema, secrets masked
  * @param notes warnings, one line each
+ * @param onlyOrchestrator whether it is for {@code scrimp orchestrator}, which opens no port for clients
  * @param source reads the configuration again
  */
 public record LoadedConfig(
-        ScrimpConfig config, Optional<Path> file, List<EffectiveValue> values, List<String> notes, Source source) {
+        ScrimpConfig config,
+        Optional<Path> file,
+        List<EffectiveValue> values,
+        List<String> notes,
+        boolean onlyOrchestrator,
+        Source source) {
     public LoadedConfig {
         values = List.copyOf(values);
         notes = List.copyOf(notes);

@@ -22,7 +22,7 @@ import java.util.Optional;
  * @param applications added to those of the file; replaces an application with the same name
  * @param adminAddress {@code host:port} or {@code off}
  * @param tunnel {@code on}, {@code auto} or {@code off}
- * @param onlyOrchestrator whether the load balancer is never handed out to clients
+ * @param onlyOrchestrator whether the load balancer opens no port for clients, and is never handed out to them
  */
 public record Overrides(
         List<String> join,

@@ -352,7 +352,7 @@ public final class ControlLoop implements MembershipEvents, AutoCloseable {
     private void publish() {
         List<ListenerStatus> listeners = new ArrayList<>();
         ProxySpec spec = inForce == null ? ProxySpec.empty() : inForce;
-        for (ListenerSpec listenerSpec : spec.listeners()) {
+        for (ListenerSpec listenerSpec : output.listens() ? spec.listeners() : List.<ListenerSpec>of()) {
             listeners.add(new ListenerStatus(
                     listenerSpec.name(),
                     listenerSpec.address().getAddress().getHostAddress() + ":"

@@ -19,6 +19,11 @@ public interface ControlOutput {
      */
     List<SpecProblem> apply(ProxySpec spec);
 
+    /** Whether {@link #apply} opens listeners at all. */
+    default boolean listens() {
+        return true;
+    }
+
     /**
      * Checks whether an endpoint accepts connections. Must not block.
      *

@@ -5,6 +5,8 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Decides which load balancer checks an endpoint, by rendezvous hashing (Thaler and Ravishankar, "Using name-based mappings to increase
@@ -15,12 +17,31 @@ public final class CheckShare {
     private static final long FNV_PRIME = 0x100000001b3L;
 
     private final long self;
-    private final long[] others;
+    /** The other load balancers that check now; with workers, only those. */
+    private final long[] peers;
+    /** Load balancers that run no orchestrator, and so do not know who is a worker. */
+    private final long[] outsiders;
+    /** Orchestrators that are still in the cluster, but that the master does not hear. */
+    private final long[] silent;
 
-    /** @param others ids of the other load balancers */
-    CheckShare(String self, List<String> others) {
+    /**
+     * A worker checks the endpoints that it would check anyway, and its part of those of silent orchestrators. So no endpoint loses its checks
+     * by an orchestrator, whatever the load balancers believe of each other.
+     *
+     * @param others ids of the other load balancers
+     * @param orchestrators ids of the load balancers that are known to run one
+     * @param workers ids of those to which the master has given a share; empty without a master
+     */
+    CheckShare(String self, List<String> others, Set<String> orchestrators, Set<String> workers) {
+        Predicate<String> peer = id -> !workers.contains(self) || workers.contains(id);
         this.self = hash(FNV_OFFSET, self);
-        this.others = others.stream().mapToLong(id -> hash(FNV_OFFSET, id)).toArray();
+        this.peers = hashes(others, peer);
+        this.outsiders = hashes(others, id -> !peer.test(id) && !orchestrators.contains(id));
+        this.silent = hashes(others, id -> !peer.test(id) && orchestrators.contains(id));
+    }
+
+    private static long[] hashes(List<String> ids, Predicate<String> which) {
+        return ids.stream().filter(which).mapToLong(id -> hash(FNV_OFFSET, id)).toArray();
     }
 
     /** Whether this load balancer is the one to check an endpoint. */
@@ -33,12 +54,15 @@ public final class CheckShare {
         long key = hash(hash(FNV_OFFSET, endpoint.upstream()), endpoint.member())
                 + endpoint.address().getPort();
         long own = mix(self ^ key);
-        for (long other : others) {
-            if (mix(other ^ key) > own) {
-                return false;
-            }
+        return own >= highest(peers, key) && Math.max(own, highest(silent, key)) >= highest(outsiders, key);
+    }
+
+    private static long highest(long[] ids, long key) {
+        long highest = Long.MIN_VALUE;
+        for (long id : ids) {
+            highest = Math.max(highest, mix(id ^ key));
         }
-        return true;
+        return highest;
     }
 
     /**

@@ -9,6 +9,7 @@ import io.scrimplb.proxy.check.CheckChange;
 import io.scrimplb.proxy.check.HealthChecks;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Divides the endpoints to check among the load balancers of the cluster, and tells the others which ones are unhealthy. The others
@@ -21,6 +22,9 @@ public final class SharedHealthChecks implements MembershipEvents {
     private final HealthChecks checks;
     private volatile List<String> others = List.of();
     private volatile Notes notes = Notes.NONE;
+    private String self = "";
+    private Set<String> orchestrators = Set.of();
+    private Set<String> workers = Set.of();
 
     public SharedHealthChecks(HealthChecks checks) {
         this.checks = checks;
@@ -34,17 +38,37 @@ public final class SharedHealthChecks implements MembershipEvents {
 
     /** The cluster changed. The endpoints of a load balancer that is suspected or gone are divided among the others at once. */
     @Override
-    public void viewChanged(ClusterView view) {
-        String self = view.self().id();
+    public synchronized void viewChanged(ClusterView view) {
+        String own = view.self().id();
         List<String> present = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .map(Member::id)
-                .filter(id -> !id.equals(self) && !view.suspected().contains(id))
+                .filter(id -> !id.equals(own) && !view.suspected().contains(id))
                 .toList();
-        if (!present.equals(others)) {
+        if (!present.equals(others) || !own.equals(self)) {
+            self = own;
             others = present;
-            checks.share(new CheckShare(self, present)::includes);
+            divide();
         }
+    }
+
+    /**
+     * Follows the shares of an orchestrator's master: the workers take over from an orchestrator that is none of them, without waiting until
+     * the cluster suspects it.
+     *
+     * @param allOrchestrators ids of the load balancers that are known to run one
+     * @param withShare ids of the workers and the master; empty without a master
+     */
+    public synchronized void follow(Set<String> allOrchestrators, Set<String> withShare) {
+        if (!allOrchestrators.equals(orchestrators) || !withShare.equals(workers)) {
+            orchestrators = Set.copyOf(allOrchestrators);
+            workers = Set.copyOf(withShare);
+            divide();
+        }
+    }
+
+    private void divide() {
+        checks.share(new CheckShare(self, others, orchestrators, workers)::includes);
     }
 
     /** A note from another load balancer. Ignores other topics. */

@@ -59,5 +59,20 @@ public final class AppMetricNames {
     /** Gauge: 1 on the load balancer that holds the virtual IP, 0 on those that wait for it. */
     public static final String VIRTUAL_IP_HELD = "scrimp_virtual_ip_held";
 
+    /** Gauge: 1 on the master, 0 on the other orchestrators. */
+    public static final String ORCHESTRATOR_MASTER = "scrimp_orchestrator_master";
+
+    /** Gauge: the term of the election. */
+    public static final String ORCHESTRATOR_TERM = "scrimp_orchestrator_term";
+
+    /** Counter; label {@code event}. */
+    public static final String ORCHESTRATOR_DECISIONS = "scrimp_orchestrator_decisions_total";
+
+    /** Gauge, on the master; label {@code group}. */
+    public static final String MACHINES_WANTED = "scrimp_orchestrator_machines_wanted";
+
+    /** Gauge, on the master; label {@code group}. */
+    public static final String MACHINES_PRESENT = "scrimp_orchestrator_machines_present";
+
     private AppMetricNames() {}
 }

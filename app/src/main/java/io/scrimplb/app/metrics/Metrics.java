@@ -235,6 +235,11 @@ public final class Metrics implements AutoCloseable {
                 .register(registry));
     }
 
+    /** Adds an orchestrator. The source is asked at each scrape, on any thread. */
+    public void orchestrator(Supplier<OrchestratorFigures> source) {
+        add(registry -> registry.getPrometheusRegistry().register(new OrchestratorCollector(source)));
+    }
+
     /** Counts a change of a member. Ignores events without a metric. */
     public void memberChanged(Role role, MemberEvent event) {
         changes(role, event).ifPresent(LongAdder::increment);

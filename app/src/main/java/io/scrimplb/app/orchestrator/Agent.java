@@ -15,16 +15,19 @@ import io.scrimplb.seed.JsonTrees;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The part of every load balancer, with or without the key {@code orchestrator}: it answers heartbeats, and drains. Thread-safe. */
+/** The part of every load balancer, with or without the key {@code orchestrator}: it answers questions, and drains. Thread-safe. */
 public final class Agent {
     static final String HEARTBEAT = "orchestrator-heartbeat";
     static final String VITALS = "orchestrator-vitals";
+    static final String WHICH_NAMES = "orchestrator-which-names";
+    static final String NAMES = "orchestrator-names";
     static final String RETIRE = "orchestrator-retire";
 
     private static final Logger log = LoggerFactory.getLogger(Agent.class);
@@ -65,12 +68,22 @@ public final class Agent {
                 Reading reading = read(
                         texts(json.readTree(content)).limit(MAX_APPLICATIONS).toList());
                 around.cluster().tell(from.id(), VITALS, json.text(reading.toJson()));
+            } else if (topic.equals(WHICH_NAMES)) {
+                names().ifPresent(names -> around.cluster().tell(from.id(), NAMES, names));
             } else if (topic.equals(RETIRE)) {
                 retire(texts(json.readTree(content)).toList());
             }
         } catch (JsonProcessingException e) {
             log.debug("a note of {} is not JSON", from.id());
         }
+    }
+
+    /** The note {@link #NAMES}. Empty unless this load balancer is ready, because it may still wait for its certificates. */
+    Optional<String> names() {
+        return ready.getAsBoolean()
+                ? Optional.of(json.text(
+                        ServedName.toJson(ServedName.of(around.status().get()))))
+                : Optional.empty();
     }
 
     private static Stream<String> texts(JsonNode list) {

@@ -9,6 +9,7 @@ import io.scrimplb.app.config.ScrimpConfig;
 import io.scrimplb.app.config.StoreConfig;
 import io.scrimplb.app.fleet.ClusterEvent;
 import io.scrimplb.app.fleet.ClusterEvent.Severity;
+import io.scrimplb.app.metrics.OrchestratorFigures;
 import io.scrimplb.app.orchestrator.Ledger.State;
 import io.scrimplb.app.registry.Problem;
 import io.scrimplb.membership.ClusterView;
@@ -18,18 +19,16 @@ import io.scrimplb.seed.JsonTrees;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -41,11 +40,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One orchestrator, master or worker. It gives the parts that decide their time, notes, disk and threads. One thread does all that decides;
- * the database, Prometheus and the providers have others, so that they hold up no beat. Thread-safe.
+ * the database, Prometheus, the providers and the certificates have others, so that they hold up no beat. Thread-safe.
  */
 public final class Orchestrator implements AutoCloseable {
     private static final String BEAT = "orchestrator-beat";
-    private static final Set<String> TOPICS = Set.of(BEAT, Agent.VITALS, Watch.REPORT);
+    private static final Set<String> TOPICS = Set.of(BEAT, Agent.VITALS, Agent.NAMES, Watch.REPORT);
 
     private static final Logger log = LoggerFactory.getLogger(Orchestrator.class);
     private static final int BEATS_PER_ROUND = 4;
@@ -53,9 +52,6 @@ public final class Orchestrator implements AutoCloseable {
 
     /** Notes between two beats. Further ones are dropped. */
     private static final int MAX_WAITING_NOTES = 1_000;
-
-    /** An obstacle that ends sooner is part of an ordinary change of master. */
-    private static final Duration GRACE = Duration.ofSeconds(5);
 
     /** Renewed every second. Long enough for a change of master. */
     private static final Duration OUT_OF_DNS = Duration.ofMinutes(1);
@@ -77,6 +73,9 @@ public final class Orchestrator implements AutoCloseable {
     private final Steward steward;
     private final Watch watch;
     private final Providers providers;
+    private final CertificateLookout lookout;
+    private final Bulletin bulletin;
+    private final ExecutorService looking = Executors.newSingleThreadExecutor(threads("orchestrator-certificates"));
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(threads("orchestrator"));
     private final ScheduledExecutorService waiting;
     private final Set<String> orchestrators = new HashSet<>();
@@ -85,18 +84,17 @@ public final class Orchestrator implements AutoCloseable {
     private Optional<String> diskProblem = Optional.empty();
 
     private volatile boolean master;
-    private volatile Map<String, Problem> problems = Map.of();
-    private volatile String status = "{\"role\":\"worker\",\"term\":0,\"workers\":[],\"share\":[]}";
 
     /**
      * @param all has the key {@code orchestrator}
+     * @param self the id of this member. With another id, it takes no part
      * @throws IOException if its file in the state directory cannot be read; the message is one line
      */
-    public Orchestrator(ScrimpConfig all, Surroundings around, Agent agent) throws IOException {
+    public Orchestrator(ScrimpConfig all, String self, Surroundings around, Agent agent) throws IOException {
         this.config = all.loadBalancer().orchestrator().orElseThrow();
         this.around = around;
         this.agent = agent;
-        this.self = around.cluster().view().self().id();
+        this.self = self;
         this.file = new VoterFile(around.state());
         this.election = new Election(self, file.vote(), now());
         this.majority = new MajorityStore(election, config.voters(), file.ledger());
@@ -111,7 +109,9 @@ public final class Orchestrator implements AutoCloseable {
                 .toList();
         this.prometheus = config.prometheus().map(server -> new PrometheusQueries(server, queries));
         LedgerStore ledgers = database.isPresent() ? database.get() : majority;
-        this.steward = new Steward(config, ledgers, database.isPresent(), new SecureRandom(), this::tell);
+        this.steward = new Steward(config, ledgers, database.isPresent(), new SecureRandom(), this::decided);
+        this.bulletin = new Bulletin(config.groups());
+        this.lookout = new CertificateLookout(this::askForNames, new TlsProbe(), looking, this::later);
         this.watch = new Watch(around, agent, config);
         this.providers = new Providers(
                 config, all.cluster().secret(), around.state().path().resolve("machines"));
@@ -168,10 +168,11 @@ public final class Orchestrator implements AutoCloseable {
         for (Note note = inbox.poll(); note != null; note = inbox.poll()) {
             read(note);
         }
-        if (!around.cluster().joined()) {
+        ClusterView view = around.cluster().view();
+        if (!around.cluster().joined() || !view.self().id().equals(self)) {
+            withdraw();
             return;
         }
-        ClusterView view = around.cluster().view();
         long now = now();
         boolean round = beats++ % BEATS_PER_ROUND == 0;
         election.tick(now);
@@ -184,15 +185,33 @@ public final class Orchestrator implements AutoCloseable {
         if (saved) {
             sendBeats(view, round, now);
         }
+        around.divideChecks().accept(orchestrators, saved ? Set.copyOf(election.workers()) : Set.of());
+        List<Member> share = round && saved ? share(view) : List.of();
         if (round) {
-            watch.visit(share(view), self);
+            watch.visit(share, self);
+            lookout.visit(share, now);
         }
         watch.report(election.master(), self, now);
         if (master) {
             lead(view, round, now);
         }
         if (round) {
-            publish(view, now);
+            publish(view, share, now);
+        }
+    }
+
+    /** Otherwise it would keep the lease in the database, and go on saying that it is the master. */
+    private void withdraw() {
+        master = false;
+        bulletin.withdraw();
+        around.divideChecks().accept(Set.of(), Set.of());
+    }
+
+    private void askForNames(String id) {
+        if (id.equals(self)) {
+            agent.names().ifPresent(names -> read(new Note(self, Agent.NAMES, names, now())));
+        } else {
+            around.cluster().tell(id, Agent.WHICH_NAMES, "{}");
         }
     }
 
@@ -208,6 +227,7 @@ public final class Orchestrator implements AutoCloseable {
                     }
                 }
                 case Agent.VITALS -> watch.answered(note.from(), content);
+                case Agent.NAMES -> lookout.answered(note.from(), content, note.at());
                 default -> watch.reported(content, note.at());
             }
         } catch (JsonProcessingException | IllegalArgumentException e) {
@@ -309,6 +329,11 @@ public final class Orchestrator implements AutoCloseable {
         }
     }
 
+    private void decided(ClusterEvent event) {
+        bulletin.count(event.kind());
+        tell(event);
+    }
+
     private void tell(ClusterEvent event) {
         if (event.severity() == Severity.INFO) {
             log.info("{}: {}", event.object(), event.message());
@@ -318,51 +343,30 @@ public final class Orchestrator implements AutoCloseable {
         around.events().accept(event);
     }
 
-    private void publish(ClusterView view, long now) {
-        ObjectNode shown = json.createObjectNode();
-        shown.put("role", master ? "master" : "worker")
-                .put("term", election.vote().term());
-        election.master().flatMap(view::member).ifPresent(member -> shown.put("master", member.name()));
-        ArrayNode workers = shown.putArray("workers");
-        election.workers().forEach(id -> view.member(id).ifPresent(member -> workers.add(member.name())));
-        share(view).stream().map(Member::name).forEach(shown.putArray("share")::add);
-        Map<String, String> found = new TreeMap<>();
+    private void publish(ClusterView view, List<Member> share, long now) {
+        Map<String, String> found = new HashMap<>(lookout.problems());
         diskProblem.ifPresent(text -> found.put("orchestrator", text));
+        Optional<Bulletin.Leading> leading = Optional.empty();
         if (master) {
-            steward.obstacle().ifPresent(text -> {
-                shown.put("obstacle", text);
-                found.put("orchestrator", text);
-            });
+            steward.obstacle().ifPresent(text -> found.put("orchestrator", text));
             prometheus.flatMap(PrometheusQueries::problem).ifPresent(text -> found.put("prometheus", text));
             found.putAll(steward.problems(now));
-            shown.put("fencing-term", steward.ledger().version().term());
-            shown.set("machines", steward.ledger().toJson().path("machines"));
-            ArrayNode groups = shown.putArray("groups");
-            steward.demands()
-                    .forEach((name, demand) -> groups.addObject()
-                            .put("name", name)
-                            .put("wants", demand.kind().name().toLowerCase(Locale.ROOT))
-                            .put("reason", demand.reason()));
+            leading = Optional.of(new Bulletin.Leading(steward, watch.census(view, Map.of())));
         }
-        status = json.text(shown);
-        Map<String, Problem> next = new TreeMap<>();
-        found.forEach((object, text) -> {
-            Problem before = problems.get(object);
-            next.put(object, new Problem(object, text, before == null ? Instant.now() : before.since()));
-        });
-        problems = next;
+        bulletin.publish(election, view, share, leading, found);
     }
 
     /** The JSON of {@code /api/v1/orchestrator}; at most a second old. */
     public String status() {
-        return status;
+        return bulletin.status();
     }
 
     public List<Problem> problems() {
-        Instant lasting = Instant.now().minus(GRACE);
-        return problems.values().stream()
-                .filter(problem -> problem.since().isBefore(lasting))
-                .toList();
+        return bulletin.problems();
+    }
+
+    public OrchestratorFigures figures() {
+        return bulletin.figures();
     }
 
     /** Stops counting the load balancers that are away. Returns false, and does nothing, unless this is the master. */
@@ -377,8 +381,15 @@ public final class Orchestrator implements AutoCloseable {
     /** Does not wait for a call of a provider, and does not interrupt it. The next master finds the machine in the ledger. */
     @Override
     public void close() {
-        master = false;
         thread.shutdownNow();
+        try {
+            // A beat that is under way would undo the withdrawal.
+            var unused = thread.awaitTermination(1, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        withdraw();
+        looking.shutdownNow();
         waiting.shutdown();
         database.ifPresent(DatabaseStore::close);
     }

@@ -6,6 +6,7 @@ import io.scrimplb.app.fleet.ClusterEvent;
 import io.scrimplb.app.state.StateDirectory;
 import io.scrimplb.membership.Membership;
 import java.time.Duration;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -14,11 +15,13 @@ import java.util.function.Supplier;
  * What the orchestrator uses of the load balancer in which it runs. All of it is thread-safe.
  *
  * @param leaveOutOfDns takes the id of a load balancer, and for how long
+ * @param divideChecks see {@link io.scrimplb.app.health.SharedHealthChecks#follow}
  */
 public record Surroundings(
         Membership cluster,
         Supplier<AdminStatus> status,
         MemberConditions conditions,
         BiConsumer<String, Duration> leaveOutOfDns,
+        BiConsumer<Set<String>, Set<String>> divideChecks,
         Consumer<ClusterEvent> events,
         StateDirectory state) {}

@@ -89,7 +89,7 @@ final class Watch {
         note.forEachEntry((id, reading) -> reported.put(id, new Taken(Reading.of(reading), now)));
     }
 
-    /** Finds out who offers the applications. Their health checks have shares of their own, and every load balancer knows the results. */
+    /** Finds out who offers the applications. Every load balancer knows the results of their health checks. */
     void lookAtOffers() {
         if (applications.isEmpty()) {
             return;

@@ -3,7 +3,8 @@
  * io.scrimplb.app.orchestrator.Agent} is the part of every load balancer.
  *
  * <p>{@code Election} finds the master and the shares. {@code Watch} brings the figures of each share to the master, and {@code Census} sums
- * them up. {@code Scaler} decides. {@code Steward} writes each decision to the {@code Ledger}, and lets a provider be called only when a
+ * them up. {@code CertificateLookout} looks at what the load balancers of a share show by TLS.
+ * {@code Scaler} decides. {@code Steward} writes each decision to the {@code Ledger}, and lets a provider be called only when a
  * {@code LedgerStore} has made it safe: with most orchestrators, or in the database. All that decides has no I/O and no clock. Its times are
  * milliseconds of a monotonic clock, which are never compared between processes.
  */

@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param acme empty before the start, and without automatic certificates
  * @param parents null unless this load balancer is a child in a tree
+ * @param listens false if the proxy only checks the endpoints
  */
 record ControlResults(
         ProxyServer proxy,
@@ -33,16 +34,30 @@ record ControlResults(
         MissingCertificates missingCertificates,
         SavedBackends savedBackends,
         ClusterPresence cluster,
-        @Nullable Parents parents)
+        @Nullable Parents parents,
+        boolean listens)
         implements ControlOutput {
     /** Timeout for checking an endpoint of an away backend. Enough for a lost packet, which is sent again after 1 s. */
     private static final Duration CHECK_TIMEOUT = Duration.ofMillis(2_500);
 
     @Override
     public List<SpecProblem> apply(ProxySpec spec) {
-        List<SpecProblem> problems = parents == null ? proxy.apply(spec) : parents.apply(spec);
+        ProxySpec used = listens ? spec : withoutListeners(spec);
+        List<SpecProblem> problems = parents == null ? proxy.apply(used) : parents.apply(used);
         acme.get().ifPresent(service -> service.applied(AutomaticCertificates.answered(spec, problems)));
         return problems;
+    }
+
+    /** Done here and not in the registry, so that this member still knows the hosts if it has to order their certificates. */
+    private static ProxySpec withoutListeners(ProxySpec spec) {
+        return new ProxySpec(
+                spec.revision(),
+                List.of(),
+                List.of(),
+                spec.upstreams(),
+                spec.limits(),
+                spec.timeouts(),
+                spec.trustedProxies());
     }
 
     @Override

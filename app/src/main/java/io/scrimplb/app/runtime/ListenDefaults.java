@@ -21,13 +21,24 @@ import org.slf4j.LoggerFactory;
  * @param port HTTP port. Without certificates it is always open, and the port of applications that name none; with
  *     certificates it redirects to https
  * @param httpsPort the same for TLS if there are certificates
+ * @param open false if no port is opened for clients
  */
-public record ListenDefaults(InetAddress address, int port, int httpsPort) {
+public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open) {
     private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);
 
     private static final int HTTP_PORT = 80;
     private static final int UNPRIVILEGED_HTTP_PORT = 8080;
     private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
+
+    /** For a load balancer that serves clients. */
+    public ListenDefaults(InetAddress address, int port, int httpsPort) {
+        this(address, port, httpsPort, true);
+    }
+
+    /** For {@code scrimp orchestrator}. The ports only tell which applications would share one. */
+    static ListenDefaults closed() {
+        return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false);
+    }
 
     /**
      * All addresses, with ports 80 and 443. Uses 8080 or 8443 and logs a warning if one of them is not available.

@@ -129,7 +129,15 @@ public final class LoadBalancer implements RunningRole {
         this.control = new ControlLoop(
                 registry,
                 new ControlResults(
-                        proxy, () -> acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents),
+                        proxy,
+                        () -> acme,
+                        metrics,
+                        conditions,
+                        missingCertificates,
+                        savedBackends,
+                        cluster,
+                        parents,
+                        listen.open()),
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         this.tunnels = new TunnelledBackends(proxy, control);
@@ -154,7 +162,7 @@ public final class LoadBalancer implements RunningRole {
         this.fleet = new FleetMonitor(
                 this::adminStatus, () -> control.status().settled(), proxy, cluster, requestLogs.troubled(), config);
         this.orchestration = new Orchestration(
-                loaded.config(), proxy.traffic(), conditions, readiness, entries, fleet, this::adminStatus);
+                loaded.config(), proxy.traffic(), conditions, checks, readiness, entries, fleet, this::adminStatus);
         store.listen(fleet.configurationChanges());
         certificates.listen(delivery::deliver);
         metrics.traffic(proxy.traffic());
@@ -236,7 +244,7 @@ public final class LoadBalancer implements RunningRole {
         control.start(config.policy(), own, saved, leased, certificates.material());
         cluster.publish(loaded, metrics);
         fleet.start();
-        orchestration.start(joined);
+        orchestration.start(joined, metrics);
         readiness.started();
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }
@@ -441,6 +449,8 @@ public final class LoadBalancer implements RunningRole {
         }
         String port = Integer.toString(ConfigMapper.defaultPort(
                 config.loaded().config().loadBalancer().tls().withAcmeOf(startedTls), listen));
-        return proxy.boundListeners().containsKey(port) ? List.of() : List.of("listener " + port + " is not bound");
+        return !listen.open() || proxy.boundListeners().containsKey(port)
+                ? List.of()
+                : List.of("listener " + port + " is not bound");
     }
 }

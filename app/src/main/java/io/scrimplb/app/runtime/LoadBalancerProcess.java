@@ -90,7 +90,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 .collect(Collectors.toSet());
         return LoadBalancer.start(
                 config,
-                ListenDefaults.ofThisMachine(config.config().loadBalancer().tls(), ports),
+                config.onlyOrchestrator()
+                        ? ListenDefaults.closed()
+                        : ListenDefaults.ofThisMachine(
+                                config.config().loadBalancer().tls(), ports),
                 inheritance,
                 // A replacement has had its rehearsal.
                 inheritance.equals(Inheritance.NONE) ? EarlyWarmUp.begin(config) : () -> {});

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -20,8 +22,13 @@ final class CheckShareTest {
     }
 
     private static List<EndpointKey> shareOf(String self, List<String> present) {
+        return shareOf(self, present, Set.of(), Set.of());
+    }
+
+    private static List<EndpointKey> shareOf(
+            String self, List<String> present, Set<String> orchestrators, Set<String> workers) {
         CheckShare share = new CheckShare(
-                self, present.stream().filter(id -> !id.equals(self)).toList());
+                self, present.stream().filter(id -> !id.equals(self)).toList(), orchestrators, workers);
         return ENDPOINTS.stream().filter(share::includes).toList();
     }
 
@@ -52,9 +59,39 @@ final class CheckShareTest {
     }
 
     @Test
+    void workersTakeOverFromASilentOrchestratorAndLeaveTheOthersTheirShare() {
+        List<String> present = List.of("lb-1", "lb-2", "silent", "bought");
+        Set<String> orchestrators = Set.of("lb-1", "lb-2", "silent");
+        Set<String> workers = Set.of("lb-1", "lb-2");
+
+        List<EndpointKey> checked = new ArrayList<>(shareOf("bought", present));
+        workers.forEach(id -> checked.addAll(shareOf(id, present, orchestrators, workers)));
+
+        assertThat(checked).hasSameSizeAs(ENDPOINTS);
+        assertThat(Set.copyOf(checked)).hasSameSizeAs(ENDPOINTS);
+    }
+
+    @Test
+    void whateverAMasterSaysALoadBalancerChecksWhatItWouldWithoutOne() {
+        List<EndpointKey> anyway = shareOf("lb-1", LOAD_BALANCERS);
+        List<Set<String>> beliefs =
+                List.of(Set.of(), Set.of("lb-1"), Set.of("lb-2"), Set.of("lb-1", "gone"), Set.copyOf(LOAD_BALANCERS));
+        for (Set<String> orchestrators : beliefs) {
+            for (Set<String> workers : beliefs) {
+                Set<EndpointKey> share = Set.copyOf(shareOf("lb-1", LOAD_BALANCERS, orchestrators, workers));
+                assertThat(anyway).allMatch(share::contains);
+                if (!workers.contains("lb-1")) {
+                    assertThat(share).hasSameSizeAs(anyway);
+                }
+            }
+        }
+    }
+
+    @Test
     void endpointsOfItsOwnConfigurationBelongToEveryLoadBalancer() {
         EndpointKey configured = endpoint(EndpointSpec.STATIC_MEMBER, 80);
 
-        assertThat(LOAD_BALANCERS).allMatch(id -> new CheckShare(id, LOAD_BALANCERS).includes(configured));
+        assertThat(LOAD_BALANCERS)
+                .allMatch(id -> new CheckShare(id, LOAD_BALANCERS, Set.of(), Set.of()).includes(configured));
     }
 }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** An orchestrator on its own scales the backends of an application, in a cluster with a secret and without a database. */
+/** An orchestrator scales the backends of an application, in a cluster with a secret and without a database. */
 @Timeout(300)
 class OrchestratorIT {
     @RegisterExtension
@@ -55,7 +55,7 @@ class OrchestratorIT {
                 """.formatted(
                         Ports.any(), admin, listen, prometheus.url(), start));
         String secret = ClusterSecret.generate().reveal();
-        Scrimp orchestrator = rig.scrimp("orchestrator", "-c", file.toString())
+        Scrimp orchestrator = rig.scrimp("lb", "-c", file.toString())
                 .environment("SCRIMP_CLUSTER_SECRET", secret)
                 .start();
 

@@ -35,6 +35,7 @@ class AgentTest {
                     () -> Optional.<AdminStatus>empty().orElseThrow(),
                     new MemberConditions(proxy.members(), (id, progress) -> {}),
                     (id, time) -> {},
+                    (orchestrators, workers) -> {},
                     event -> {},
                     new StateDirectory(Path.of("unused")));
             Agent agent = new Agent(around, proxy.traffic(), true, () -> true, stops::incrementAndGet);

@@ -33,6 +33,7 @@ final class MetricsPage {
         | `listener` | the listen port |
         | `certificate` | the certificate, as the status names it; `acme` for the automatic certificate that expires first |
         | `provider` | where the addresses of load balancers are stored |
+        | `group` | what [the orchestrator](orchestrator.md) scales: `load balancers`, or `application` and its name |
         | `cause` | what went wrong: see [Why do I get 502?](troubleshooting.md) |
 
         The first 500 applications, 2,000 endpoints and 200 certificates have their own series. The others share the \

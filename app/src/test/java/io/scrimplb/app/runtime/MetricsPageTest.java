@@ -15,6 +15,7 @@ import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.metrics.AppMetricNames;
 import io.scrimplb.app.metrics.FakeTraffic;
 import io.scrimplb.app.metrics.Metrics;
+import io.scrimplb.app.metrics.OrchestratorFigures;
 import io.scrimplb.app.registry.MemberEvent;
 import io.scrimplb.app.store.StoreStatus;
 import io.scrimplb.membership.MembershipStats;
@@ -101,6 +102,8 @@ class MetricsPageTest {
         metrics.dnsQueries(Stream.of("answered", "nxdomain", "servfail", "refused", "malformed", "limited")
                 .collect(Collectors.toMap(result -> result, result -> new LongAdder())));
         metrics.dnsAddresses(() -> 1);
+        metrics.orchestrator(() -> new OrchestratorFigures(
+                true, 1, Map.of("load balancers", new OrchestratorFigures.Machines(3, 2)), Map.of()));
         metrics.virtualIp(() -> true);
         metrics.database(StoreStatus.Way.class, () -> StoreStatus.Way.PUSH, () -> 1);
         metrics.buffers(() -> 1, () -> 1, () -> 1);
