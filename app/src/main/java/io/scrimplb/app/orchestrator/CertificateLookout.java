@@ -45,11 +45,14 @@ final class CertificateLookout {
         X509Certificate shown(InetSocketAddress server, String name) throws IOException;
     }
 
+    private record Look(List<String> faults, boolean complete) {}
+
     private static final class Target {
         final Member member;
         long due;
         boolean asked;
         boolean looking;
+        boolean failed;
         List<String> faults = List.of();
 
         Target(Member member, long due) {
@@ -101,17 +104,23 @@ final class CertificateLookout {
         target.looking = true;
         target.due = now + PERIOD_MILLIS;
         List<ServedName> names = ServedName.listOf(note);
-        List<String> before = target.faults;
         blocking.execute(() -> {
-            List<String> faults = look(target.member.address().getAddress(), names, before);
+            Look look = look(target.member.address().getAddress(), names);
             owner.execute(() -> {
                 target.looking = false;
-                target.faults = faults;
+                if (look.complete() || !look.faults().isEmpty()) {
+                    target.faults = look.faults();
+                }
+                // Once: a second failure is hardly chance.
+                if (!look.complete() && !target.failed) {
+                    target.due = now + ASK_AGAIN_MILLIS;
+                }
+                target.failed = !look.complete();
             });
         });
     }
 
-    private List<String> look(InetAddress host, List<ServedName> names, List<String> before) {
+    private Look look(InetAddress host, List<ServedName> names) {
         List<String> faults = new ArrayList<>();
         Set<Integer> failed = new HashSet<>();
         for (ServedName name : names) {
@@ -128,7 +137,7 @@ final class CertificateLookout {
                 }
             }
         }
-        return faults.isEmpty() && !failed.isEmpty() ? before : faults;
+        return new Look(faults, failed.isEmpty());
     }
 
     private static Optional<String> fault(X509Certificate leaf, String host) {

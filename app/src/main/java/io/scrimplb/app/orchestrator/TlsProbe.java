@@ -17,7 +17,7 @@ import javax.net.ssl.X509TrustManager;
 /** Makes a TLS handshake to see the certificate. It trusts any, because it sends nothing and has to see the bad ones. Stateless. */
 final class TlsProbe implements CertificateLookout.Probe {
     /** For the connection, and for each read. */
-    private static final int TIMEOUT_MILLIS = 5_000;
+    private static final int TIMEOUT_MILLIS = 10_000;
 
     @Override
     public X509Certificate shown(InetSocketAddress server, String name) throws IOException {

@@ -99,6 +99,16 @@ class CertificateLookoutTest {
     }
 
     @Test
+    void aFailedLookIsRepeatedSoonButOnlyOnce() {
+        for (int i = 0; i < 4; i++) {
+            look(i * CertificateLookout.ASK_AGAIN_MILLIS, "silent.test");
+        }
+
+        assertThat(probed).hasSize(2);
+        assertThat(lookout.problems()).isEmpty();
+    }
+
+    @Test
     void aNoteBringsOnlyNamesAndNoMoreThanTheLimit() {
         assertThat(ServedName.listOf(note("*", "10.0.0.1", "[::1]", "a b")
                         .add(":70000 a.test/")
