@@ -86,7 +86,7 @@ final class ControlSide implements AutoCloseable {
         this.control = new ControlLoop(
                 registry,
                 new ControlResults(
-                        proxy, acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents),
+                        proxy, acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents, listen.open()),
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         this.tunnels = new TunnelledBackends(proxy, control);
@@ -99,6 +99,10 @@ final class ControlSide implements AutoCloseable {
 
     ControlLoop control() {
         return control;
+    }
+
+    SharedHealthChecks checks() {
+        return checks;
     }
 
     MemberConditions conditions() {

@@ -110,7 +110,7 @@ public final class LoadBalancer implements RunningRole {
         this.fleet = new FleetMonitor(
                 this::adminStatus, () -> control.status().settled(), proxy, cluster, requestLogs.troubled(), config);
         this.orchestration = new Orchestration(
-                loaded.config(), proxy.traffic(), routing.conditions(), readiness, entries, fleet, this::adminStatus);
+                loaded.config(), proxy.traffic(), routing.conditions(), routing.checks(), readiness, entries, fleet, this::adminStatus);
         store.listen(fleet.configurationChanges());
         certificates.listen(delivery::deliver);
         metrics.traffic(proxy.traffic());
@@ -176,7 +176,7 @@ public final class LoadBalancer implements RunningRole {
         routing.start(joined, config, certificates.material());
         cluster.publish(loaded, metrics);
         fleet.start();
-        orchestration.start(joined);
+        orchestration.start(joined, metrics);
         readiness.started();
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }
@@ -369,6 +369,8 @@ public final class LoadBalancer implements RunningRole {
         }
         String port = Integer.toString(ConfigMapper.defaultPort(
                 config.loaded().config().loadBalancer().tls().withAcmeOf(startedTls), listen));
-        return proxy.boundListeners().containsKey(port) ? List.of() : List.of("listener " + port + " is not bound");
+        return !listen.open() || proxy.boundListeners().containsKey(port)
+                ? List.of()
+                : List.of("listener " + port + " is not bound");
     }
 }

@@ -61,6 +61,7 @@ class TunnelIT {
                 .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 // A busy machine takes longer to restart a backend than requests wait by default.
                 .environment("SCRIMP_LOAD_BALANCER_CONFIG_QUEUE_TIMEOUT", "30s")
+                .environment("SCRIMP_LOAD_BALANCER_CONFIG_TIMEOUTS_CONNECT", "20s")
                 .environment("STATE_DIRECTORY", directory.resolve(host).toString())
                 .under(fabric.on(host))
                 .start();
@@ -162,6 +163,7 @@ class TunnelIT {
         Scrimp visitors = steadyVisitor();
         loadBalancer("lb1", "--replace");
         assertThat(first.awaitExit()).isZero();
+        Waiting.until("the new process has the tunnel", () -> metrics("lb1", 9494).contains("scrimp_tunnels 1"));
         backend.term();
         assertThat(backend.awaitExit()).isZero();
         backend("home", database);
