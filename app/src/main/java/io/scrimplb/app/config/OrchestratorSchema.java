@@ -56,7 +56,8 @@ final class OrchestratorSchema {
                     "start",
                     ScalarTypes.TEXT,
                     "Shell commands that start the member on a new machine. $JOIN has the flags --join.")
-            .mandatory();
+            .mandatory()
+            .masked();
     private static final Key<Path> COMMAND =
             Key.of("command", ScalarTypes.FILE, "For command: is called with add or remove, the name and the term.");
     private static final Key<URI> URL =

@@ -65,7 +65,10 @@ record Census(
         return Optional.ofNullable(readings.get(member.id()));
     }
 
-    /** @param complete whether no member's figure is missing */
+    /**
+     * @param number what is missing counts as 0, so that it buys nothing
+     * @param complete whether no member's figure is missing
+     */
     record Value(double number, boolean complete) {}
 
     /**
@@ -90,9 +93,13 @@ record Census(
         if (known.length == 0 || serving.isEmpty()) {
             return Optional.empty();
         }
+        // A load balancer that does not answer may serve, and may be the busiest.
+        long silent = group.application().isPresent()
+                ? 0
+                : loadBalancers().filter(member -> reading(member).isEmpty()).count();
         double number = metric == Metric.P99
                 ? DoubleStream.of(known).max().orElseThrow()
-                : DoubleStream.of(known).sum() / (parts ? serving.size() : known.length);
-        return Optional.of(new Value(number, known.length == sources.size()));
+                : DoubleStream.of(known).sum() / (serving.size() + silent);
+        return Optional.of(new Value(number, known.length == sources.size() + silent));
     }
 }

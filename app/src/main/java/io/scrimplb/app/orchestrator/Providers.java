@@ -38,7 +38,6 @@ final class Providers {
 
     /** Blocks until the provider has answered, or its time is over. */
     Scaler.Outcome call(Scaler.Call call, ClusterView view) {
-        Optional<String> token = Optional.empty();
         try {
             Group group = config.groups().stream()
                     .filter(each -> each.name().equals(call.machine().group()))
@@ -47,18 +46,22 @@ final class Providers {
             OrchestratorConfig.Provider provider = group.actuator().orElseThrow();
             Actuator actuator = Actuator.of(provider, directory);
             if (call.adds()) {
-                token = token(group);
-                actuator.add(new Order(call.machine().name(), call.term(), seeds(view), token, provider.start()));
+                actuator.add(new Order(call.machine().name(), call.term(), seeds(view), token(group), provider.start()));
             } else {
                 actuator.remove(call.machine().name(), call.term());
             }
             return new Scaler.Outcome(call, Optional.empty(), false);
         } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            // A command or a provider may quote what it was given, and the quote may be cut.
-            String why = String.valueOf(e.getMessage());
-            why = token.isPresent() ? why.replaceAll("scrimp-token-[\\w-]*", "***") : why;
+            String why = withoutSecrets(String.valueOf(e.getMessage()));
             return new Scaler.Outcome(call, Optional.of(why), e instanceof RefusedException);
         }
+    }
+
+    /** A command or a provider may quote what it was given or what it copies, and the quote may be cut. Viewers see the text. */
+    private String withoutSecrets(String text) {
+        return secret.map(key -> text.replace(key.reveal(), "***"))
+                .orElse(text)
+                .replaceAll("scrimp-(token|secret|api)-[\\w-]*", "***");
     }
 
     /** Only for a backend. A load balancer needs the cluster secret, which is never given to a provider. */

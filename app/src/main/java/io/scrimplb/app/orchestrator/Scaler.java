@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 
 /** Decides the next step for one group of machines, during one term. It orders one machine at a time. Not thread-safe. */
 final class Scaler {
@@ -28,6 +29,12 @@ final class Scaler {
 
     /** If the master has not looked for so long, it cannot say what has lasted. */
     private static final long GAP_MILLIS = 5_000;
+
+    /** While the rules pause in asking for more, their time runs back so much faster. So it must be high for most of the time. */
+    private static final int PAUSE_WEIGHT = 3;
+
+    /** A failed order is no longer a problem if no machine was wanted for so long. */
+    private static final long UNWANTED_MILLIS = 3_600_000;
 
     /** A call of the provider: to add the machine if it is {@code ORDERED}, else to remove it. */
     record Call(Machine machine, long term) {
@@ -58,6 +65,10 @@ final class Scaler {
     private final Queue<Outcome> outcomes = new ArrayDeque<>();
     private Demand demand = new Demand(Demand.Kind.SAME, "it has not looked yet");
     private long demandSince;
+    /** For how long the rules have asked for more, less their pauses; at most {@code sustain}. */
+    private long pressure;
+
+    private long wanted;
     private long looked;
     private long changed;
     private long failed;
@@ -71,6 +82,7 @@ final class Scaler {
         this.dryRun = dryRun;
         this.random = random;
         this.demandSince = now;
+        this.wanted = now;
         this.looked = now;
         this.changed = now;
         this.failed = now;
@@ -109,21 +121,20 @@ final class Scaler {
             return Optional.empty();
         }
         for (Machine machine : dryRun ? List.<Machine>of() : own) {
-            Optional<Member> member = find(machine, members);
-            if (machine.state() == State.ORDERED
-                    && member.filter(it -> census.isReady(it, group)).isPresent()) {
+            if (machine.state() == State.ORDERED && named(machine, members).anyMatch(it -> census.isReady(it, group))) {
                 changed = now;
                 failure = Optional.empty();
                 return Optional.of(step(
                         ledger.with(machine, State.RUNNING).withFailures(group.name(), 0),
                         info("machine-joined", machine.name() + " serves")));
             }
-            Optional<Step> step = mayRemove ? advance(machine, member.isPresent(), ledger, now) : Optional.empty();
+            Optional<Step> step = mayRemove ? advance(machine, isPresent(machine, members), ledger, now) : Optional.empty();
             if (step.isPresent()) {
                 return step;
             }
         }
-        if (!isOver(demandSince, timing.sustain(), now) || has(own, State.ORDERED)) {
+        long lasted = demand.kind() == Demand.Kind.MORE ? pressure : now - demandSince;
+        if (lasted < timing.sustain().toMillis() || has(own, State.ORDERED)) {
             return Optional.empty();
         }
         boolean cool = isOver(changed, timing.coolDown(), now);
@@ -136,7 +147,8 @@ final class Scaler {
     }
 
     private void look(List<Machine> own, List<Member> members, Census census, boolean seesMost, long now) {
-        boolean gap = now - looked > GAP_MILLIS;
+        long passed = now - looked;
+        boolean gap = passed > GAP_MILLIS;
         looked = now;
         since.keySet().retainAll(own);
         removalTried.keySet().retainAll(own);
@@ -146,7 +158,7 @@ final class Scaler {
             if (gap
                     || !seesMost
                     || (machine.state() == State.RUNNING
-                            && find(machine, members).isPresent())) {
+                            && isPresent(machine, members))) {
                 since.remove(machine);
             }
             since.putIfAbsent(machine, now);
@@ -154,12 +166,28 @@ final class Scaler {
                 present.removeIf(member -> member.name().equals(machine.name()));
             }
         }
-        Demand fresh = Demand.of(group, present, census);
+        follow(Demand.of(group, present, census), passed, now);
+    }
+
+    private void follow(Demand fresh, long passed, long now) {
+        boolean gap = passed > GAP_MILLIS;
+        boolean more = fresh.kind() == Demand.Kind.MORE;
+        // Figures are those of one second, and even a busy machine has a quiet one now and then.
+        if (gap || !more) {
+            pressure = gap ? 0 : Math.max(0, pressure - PAUSE_WEIGHT * passed);
+        } else if (demand.kind() == Demand.Kind.MORE) {
+            pressure = Math.min(timing.sustain().toMillis(), pressure + passed);
+        }
         if (gap || fresh.kind() != demand.kind()) {
             demandSince = now;
-            toldLimit = false;
+            toldLimit = toldLimit && pressure > 0;
         }
         demand = fresh;
+        if (more || fresh.kind() == Demand.Kind.REPLACE) {
+            wanted = now;
+        } else if (removalTried.isEmpty() && now - Math.max(wanted, failed) > UNWANTED_MILLIS) {
+            failure = Optional.empty();
+        }
     }
 
     /** The way of a machine to its end. */
@@ -181,7 +209,7 @@ final class Scaler {
                         giveUp(
                                 ledger.with(machine, present ? State.DRAINING : State.REMOVING),
                                 name + " was not ready within " + wait.toSeconds()
-                                        + " s and is removed; check the image and" + " the start command",
+                                        + " s and is removed; check the image and the start command",
                                 now);
                     case RUNNING ->
                         step(
@@ -235,7 +263,7 @@ final class Scaler {
         }
         long absent = own.stream()
                 .filter(machine -> machine.state() != State.REMOVED
-                        && find(machine, members).isEmpty())
+                        && !isPresent(machine, members))
                 .count();
         if (members.size() + absent >= group.max() || ledger.machines().size() >= Ledger.MAX_MACHINES) {
             return limit(ledger, warning("scaling-limited", demand.reason() + ", but max is reached"));
@@ -255,7 +283,7 @@ final class Scaler {
     private Optional<Step> drain(Ledger ledger, List<Machine> own, List<Member> members, long now) {
         Optional<Machine> newest = own.stream()
                 .filter(machine -> machine.state() == State.RUNNING
-                        && find(machine, members).isPresent())
+                        && isPresent(machine, members))
                 .reduce((older, newer) -> newer);
         if (has(own, State.DRAINING) || (newest.isEmpty() && !dryRun)) {
             return Optional.empty();
@@ -287,10 +315,13 @@ final class Scaler {
         return step(ledger, warning("machine-failed", why));
     }
 
-    private static Optional<Member> find(Machine machine, List<Member> members) {
-        return members.stream()
-                .filter(member -> member.name().equals(machine.name()))
-                .findFirst();
+    /** May be several: a process that has restarted and the one before it, or a member that claims the name. */
+    private static Stream<Member> named(Machine machine, List<Member> members) {
+        return members.stream().filter(member -> member.name().equals(machine.name()));
+    }
+
+    private static boolean isPresent(Machine machine, List<Member> members) {
+        return named(machine, members).findAny().isPresent();
     }
 
     private static boolean has(List<Machine> machines, State state) {

@@ -59,10 +59,11 @@ final class Steward {
             config.groups().forEach(each -> scalers.put(each.name(), new Scaler(each, config.dryRun(), random, now)));
         }
         ledger = held;
-        Optional<Scaler.Step> safe = pending.filter(step -> step.ledger().equals(held));
+        Optional<Scaler.Step> safe = pending.filter(step -> step.ledger().equals(held) || isUnsentOrder(step));
         pending = Optional.empty();
         safe.flatMap(Scaler.Step::event).ifPresent(events);
-        Optional<Scaler.Call> call = safe.flatMap(Scaler.Step::call);
+        Optional<Scaler.Call> call = safe.flatMap(Scaler.Step::call)
+                .map(due -> new Scaler.Call(due.machine(), held.version().term()));
         if (call.isPresent()) {
             scalerOf(call.get()).ifPresent(Scaler::calling);
         } else {
@@ -73,6 +74,13 @@ final class Steward {
             });
         }
         return call;
+    }
+
+    /** The term has changed, but the order got into the ledger. All would wait for a machine that only this member may order. */
+    private boolean isUnsentOrder(Scaler.Step step) {
+        return step.call()
+                .filter(call -> call.adds() && ledger.machines().contains(call.machine()))
+                .isPresent();
     }
 
     private Optional<Scaler.Step> decide(Census census, long now) {

@@ -57,5 +57,8 @@ class OrchestratorConfigTest {
         assertThat(loaded.config().toString()).doesNotContain("hush");
         assertThat(ScrimpSchema.isSecret("load-balancer-config.orchestrator.applications[0].actuator.token"))
                 .isTrue();
+        assertThat(ScrimpSchema.isSecret("load-balancer-config.orchestrator.actuator.start"))
+                .as("it may have the password of a store of secrets")
+                .isTrue();
     }
 }

@@ -71,9 +71,10 @@ class OrchestratorIT {
         List<String> answers = new ArrayList<>();
         Waiting.patiently("it is removed", () -> {
             answers.add(HttpClientConnection.get(listen, "shop.test", "/").body());
-            return orchestrator.stderr().stream().anyMatch(line -> line.endsWith(" is removed"));
+            return orchestrator.stderr().stream().anyMatch(line -> line.matches(".* scrimp-backend-\\w+ is removed"));
         });
-        assertThat(answers).isSubsetOf("older", "newer").endsWith("older");
+        assertThat(answers).isSubsetOf("older", "newer");
+        assertThat(HttpClientConnection.get(listen, "shop.test", "/").body()).isEqualTo("older");
         assertThat(new Admin(admin).get("/api/v1/events").body())
                 .contains("master-elected", "machine-ordered", "machine-joined", "machine-draining", "below 30");
         assertThat(orchestrator.stderr()).noneMatch(line -> line.contains(secret) || line.contains("scrimp-token-"));

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import com.sun.net.httpserver.HttpServer;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -24,7 +25,8 @@ import javax.naming.directory.InitialDirContext;
 /**
  * A client on a host of its own. It resolves a name twice a second, and tries the addresses in turn until one accepts its connection, as
  * browsers do. It repeats no request. On its input, a number sets the requests per second, and any other word makes it print that word and
- * what it has seen since the last one; or, if the word begins with {@code answers}, the number of all good answers.
+ * what it has seen since the last one; or, if the word begins with {@code answers}, the number of all good answers. Prometheus
+ * finds the rate that is set at port 9494.
  */
 final class ResolvingClient {
     private volatile List<String> addresses = List.of();
@@ -44,6 +46,7 @@ final class ResolvingClient {
             client.resolve(args[0], args[1]);
         }
         client.report();
+        client.serveMetrics();
         var unused =
                 threads.scheduleWithFixedDelay(() -> client.resolve(args[0], args[1]), 0, 500, TimeUnit.MILLISECONDS);
         threads.execute(client::request);
@@ -60,6 +63,18 @@ final class ResolvingClient {
         System.exit(0);
     }
 
+    private void serveMetrics() throws IOException {
+        HttpServer server = HttpServer.create(new InetSocketAddress(9494), 0);
+        server.createContext("/metrics", exchange -> {
+            byte[] text = ("client_rate " + rate + "\n").getBytes(StandardCharsets.US_ASCII);
+            exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4");
+            exchange.sendResponseHeaders(200, text.length);
+            exchange.getResponseBody().write(text);
+            exchange.close();
+        });
+        server.start();
+    }
+
     @SuppressWarnings({"JdkObsolete", "BanJNDI"}) // The only resolver of the JDK that can be given a server.
     private void resolve(String server, String name) {
         Hashtable<String, String> settings = new Hashtable<>(Map.of(
@@ -70,6 +85,9 @@ final class ResolvingClient {
         try {
             InitialDirContext dns = new InitialDirContext(settings);
             Attribute records = dns.getAttributes(name, new String[] {"A"}).get("A");
+            if (records == null) {
+                throw new NamingException("no addresses");
+            }
             addresses = Collections.list(records.getAll()).stream()
                     .map(String::valueOf)
                     .toList();

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,7 +56,8 @@ class WholeFleetIT {
         scale();
 
         String master = awaitMaster();
-        long term = Long.parseLong(database.psql("scrimp_owner", "SELECT term FROM scrimp.orchestrator"));
+        // Its own term, because on a busy machine another one may have the lease by now.
+        long term = status(master).path("fencing-term").asLong();
         long start = kill(master);
         String next = awaitMaster();
         Figures.tell("another master after the master is killed", Figures.since(start));
@@ -115,7 +117,8 @@ class WholeFleetIT {
         Waiting.patiently("it leaves DNS", () -> !handedOut().contains(address("new1")));
         Figures.tell("load falls: it is out of DNS", Figures.since(start));
         Waiting.patiently(
-                "it is removed", () -> log(" is removed") && processesOn("new1").isEmpty());
+                "it is removed",
+                () -> log("scrimp-lb-\\w+ is removed") && processesOn("new1").isEmpty());
         Figures.tell("load falls: it is removed", Figures.since(start));
         assertNoHarm("it is drained and removed");
         assertThat(log("above 12")).isTrue();
@@ -200,11 +203,12 @@ class WholeFleetIT {
                     .formatted(directory.resolve(host + ".taken"), String.join("' '", command)));
         }
         // The rules over metrics never add. But nothing is removed unless the heartbeats bring their figures from every
-        // load balancer.
+        // load balancer. The client's rate keeps the new machine while a busy host slows the client or the scrapes.
         String orchestrating =
                 config("lb", """
                 , "orchestrator": {"min": 3, "max": 4, "prometheus": "http://%s:9090",
                   "rules": [{"query": "sum(rate(scrimp_requests_total[4s]))", "above": 12, "below": 9},
+                    {"query": "client_rate", "above": 999, "below": 9},
                     {"metric": "cpu", "above": 999, "below": 101}, {"metric": "memory", "above": 999, "below": 101},
                     {"metric": "bandwidth", "above": 999, "below": 99}, {"metric": "connections", "above": 999, "below": 99}],
                   "sustain": "3s", "cool-down": "1s", "drain-time": "2s",
@@ -245,7 +249,8 @@ class WholeFleetIT {
                     static_configs: [{targets: %s}]
                 """.formatted(
                         TOKEN,
-                        Stream.concat(FIRST.stream(), SPARE.stream())
+                        Stream.of(FIRST, SPARE, List.of("client"))
+.flatMap(List::stream)
                                 .map(host -> "'" + address(host) + ":9494'")
                                 .toList()));
         List<String> arguments = new ArrayList<>(fabric.on("data").subList(1, 4));
@@ -308,10 +313,10 @@ class WholeFleetIT {
         return master.get();
     }
 
-    private boolean log(String words) {
+    private boolean log(String pattern) {
         return orchestrators()
                 .flatMap(host -> running.get(host).stderr().stream())
-                .anyMatch(line -> line.contains(words));
+                .anyMatch(Pattern.compile(pattern).asPredicate());
     }
 
     private Set<String> handedOut() throws IOException {

@@ -13,6 +13,16 @@ class PrometheusQueriesTest {
     private static final String SAMPLE = "{\"metric\":{},\"value\":[1,\"%s\"]}";
 
     @Test
+    void aWrongQueryIsExplainedInTheWordsOfPrometheus() throws Exception {
+        String answer = "{\"status\":\"error\",\"errorType\":\"bad_data\",\"error\":\"parse error:\\nunclosed\"}";
+        try (LocalHttp server = new LocalHttp(exchange -> LocalHttp.text(exchange, 400, answer))) {
+            PrometheusQueries queries = new PrometheusQueries(URI.create(server.url()), List.of("sum("));
+            queries.ask(() -> 0);
+            assertThat(queries.problem().orElseThrow()).endsWith("status 400: parse error: unclosed");
+        }
+    }
+
+    @Test
     void onlyOneFreshFiniteNumberIsAValue() throws Exception {
         AtomicReference<String> result = new AtomicReference<>(SAMPLE.formatted("12.5"));
         try (LocalHttp server = new LocalHttp(exchange -> LocalHttp.text(

@@ -127,6 +127,21 @@ class PromisesTest {
     }
 
     @Test
+    void aMasterWhoseTermChangesBetweenLedgerAndCallStillOrders() {
+        Simulation fleet = settled(1, 1, 1, 9, false);
+        Node master = fleet.nodes.get(0);
+        long term = master.election.vote().term();
+        fleet.load = () -> fleet.booted() == 0 ? 90.0 : 50.0;
+        while (master.store.held().orElseThrow().machines().isEmpty()) {
+            fleet.run(1);
+        }
+        master.election.heard("rival", new Beat(term, "", false, 1, master.clock(), List.of()), master.clock());
+        fleet.run(10_000);
+        assertThat(fleet.ordered).hasSize(1);
+        assertThat(fleet.terms.get(0)).isGreaterThan(term);
+    }
+
+    @Test
     void withoutADatabaseEqualHalvesWatchButDoNotBuy() {
         forSeeds(seed -> {
             Simulation fleet = settled(seed, 4, 4, 9, false);

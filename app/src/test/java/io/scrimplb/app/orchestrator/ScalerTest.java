@@ -13,10 +13,12 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
@@ -34,8 +36,10 @@ class ScalerTest {
     private Scaler scaler = new Scaler(GROUP, false, new Random(1), 0);
     private Ledger ledger = Ledger.EMPTY;
     private long now;
-    /** By name; negative for a member without a reading. */
+    /** By name; negative for a member whose reading lacks the figure. */
     private final Map<String, Double> cpu = new TreeMap<>(Map.of("own", 60.0));
+
+    private final Set<String> silent = new HashSet<>();
 
     private final List<Scaler.Call> calls = new ArrayList<>();
     private final List<String> events = new ArrayList<>();
@@ -48,6 +52,7 @@ class ScalerTest {
             Map<String, Reading> readings = new HashMap<>();
             cpu.forEach((name, value) ->
                     readings.put(name, Reading.of(new Reading(true, true, Map.of("/cpu", value)).toJson())));
+            readings.keySet().removeAll(silent);
             Census census =
                     new Census(cpu.keySet().stream().map(Simulation::member).toList(), readings, Map.of(), Map.of());
             scaler.next(ledger, census, true, true, now).ifPresent(step -> {
@@ -78,6 +83,50 @@ class ScalerTest {
         cpu.put("own", 69.0);
         run(100);
         assertThat(events).isEmpty();
+    }
+
+    @Test
+    void quietSecondsDoNotHideAHighLoadAndBusyOnesDoNotMakeOne() {
+        for (int second = 0; second < 300; second++) {
+            cpu.put("own", second % 4 < 2 ? 60.0 : 95.0);
+            run(1);
+        }
+        assertThat(calls).isEmpty();
+        cpu.putAll(Map.of("second", 70.0, "third", 70.0));
+        for (int second = 0; second < 300; second++) {
+            cpu.put("own", second % 8 == 0 ? 60.0 : 95.0);
+            run(1);
+        }
+        assertThat(events).singleElement().asString().endsWith("above 70, but max is reached");
+    }
+
+    @Test
+    void aLoadBalancerThatDoesNotAnswerNeitherAddsNorRemovesOne() {
+        cpu.putAll(Map.of("own", 90.0, "other", 10.0));
+        silent.add("other");
+        run(500);
+        assertThat(events).isEmpty();
+
+        cpu.remove("other");
+        cpu.putAll(Map.of(buyOne(), 1.0, "own", 1.0, "other", 100.0));
+        run(500);
+        assertThat(events).hasSize(2);
+        assertThat(scaler.problem(now)).contains("figures are missing for cpu, so none is removed");
+    }
+
+    @Test
+    void aMemberThatClaimsTheNameOfANewMachineDoesNotHaveItRemoved() {
+        cpu.put("own", 90.0);
+        run(61);
+        String name = calls.get(0).machine().name();
+        Member impostor = new Member("impostor", name, Role.LOAD_BALANCER, new InetSocketAddress(1));
+        Census census = new Census(
+                List.of(impostor, Simulation.member(name)),
+                Map.of(name, new Reading(true, true, Map.of())),
+                Map.of(),
+                Map.of());
+        assertThat(scaler.next(ledger, census, true, true, now).flatMap(Scaler.Step::event))
+                .hasValueSatisfying(event -> assertThat(event.kind()).isEqualTo("machine-joined"));
     }
 
     @Test
@@ -169,6 +218,12 @@ class ScalerTest {
         run(100);
         assertThat(ledger.machines()).isEmpty();
         assertThat(scaler.problem(now).orElseThrow()).endsWith("was refused: no money");
+
+        cpu.put("own", 60.0);
+        run(3_500);
+        assertThat(scaler.problem(now)).isPresent();
+        run(200);
+        assertThat(scaler.problem(now)).as("after an hour without need").isEmpty();
     }
 
     @Test

@@ -158,7 +158,7 @@ final class Simulation {
             start();
         }
 
-        private long clock() {
+        long clock() {
             return now + clockAhead;
         }
 

@@ -33,12 +33,12 @@ public final class JsonApi {
 
     private final SeedHttp http = SeedHttp.forStores();
     private final JsonTrees json = new JsonTrees();
-    private final String base;
+    private final URI base;
     private final String token;
 
     /** @param token empty for none */
     public JsonApi(URI base, String token) {
-        this.base = base.toString().replaceAll("/+$", "");
+        this.base = base;
         this.token = token;
     }
 
@@ -47,11 +47,13 @@ public final class JsonApi {
     }
 
     /**
+     * @param path empty for the base as it was given
      * @return a missing node if the response is empty
      * @throws IOException unless the status is 2xx
      */
     public JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(base + path));
+        URI target = path.isEmpty() ? base : URI.create(base.toString().replaceAll("/+$", "") + path);
+        HttpRequest.Builder request = HttpRequest.newBuilder(target);
         if (!token.isEmpty()) {
             request.header("Authorization", "Bearer " + token);
         }
@@ -80,7 +82,10 @@ public final class JsonApi {
 
     /** The provider's own words for an error, after a colon; empty if there are none. */
     String reason(JsonNode answer) {
-        String text = answer.findPath("message").asText().replaceAll("\\p{Cc}", " ");
+        JsonNode words = answer.path("error").isTextual() && !answer.has("message")
+                ? answer.path("error")
+                : answer.findPath("message");
+        String text = words.asText().replaceAll("\\p{Cc}", " ");
         text = token.isEmpty() ? text : text.replace(token, "***");
         return text.isEmpty() ? "" : ": " + text.substring(0, Math.min(text.length(), MAX_QUOTED_CHARACTERS));
     }

@@ -21,9 +21,9 @@ final class HetznerActuator implements Actuator {
     public void add(Order order) throws IOException {
         ObjectNode body = JsonNodeFactory.instance.objectNode();
         body.put("name", order.name()).put("location", server.region()).put("server_type", server.size());
-        body.put("image", server.image()).put("user_data", order.script());
+        body.put("user_data", order.script()).set("image", MachineRequests.idOrName(server.image()));
         body.putObject("labels").put(MachineRequests.MARK, "");
-        server.sshKeys().forEach(body.putArray("ssh_keys")::add);
+        server.sshKeys().stream().map(MachineRequests::idOrName).forEach(body.putArray("ssh_keys")::add);
         if (!server.network().isEmpty()) {
             body.putArray("networks").add(MachineRequests.idOrName(server.network()));
         }

@@ -4,6 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.app.dns.update.JsonApi;
 import java.io.IOException;
+import java.net.ConnectException;
+import java.net.http.HttpConnectTimeoutException;
+import javax.net.ssl.SSLHandshakeException;
 
 /** What the statuses of HTTP mean for a machine, at all providers. */
 final class MachineRequests {
@@ -12,7 +15,10 @@ final class MachineRequests {
 
     private MachineRequests() {}
 
-    /** @throws RefusedException after a status 4xx, except for a timeout and a conflict, after which the machine may exist */
+    /**
+     * @throws RefusedException without a connection, and after a status 4xx, except for a timeout and a conflict, after which the machine
+     *     may exist
+     */
     static void create(JsonApi api, String path, JsonNode body) throws IOException {
         try {
             api.send("POST", path, body);
@@ -21,6 +27,13 @@ final class MachineRequests {
                 throw new RefusedException(e);
             }
             throw e;
+        } catch (IOException e) {
+            // The client of the JDK never sends a POST twice, so no earlier attempt has arrived.
+            Throwable cause = e.getCause();
+            boolean unsent = cause instanceof ConnectException
+                    || cause instanceof HttpConnectTimeoutException
+                    || cause instanceof SSLHandshakeException;
+            throw unsent ? new RefusedException(e) : e;
         }
     }
 

@@ -10,6 +10,8 @@ import io.scrimplb.app.config.OrchestratorConfig;
 import io.scrimplb.app.config.OrchestratorConfig.ProviderType;
 import io.scrimplb.testing.LocalHttp;
 import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -108,7 +110,7 @@ class ActuatorTest {
             assertThatThrownBy(() -> actuator.remove(NAME, 7)).hasMessageContaining("has no list");
         }
         assertOrdered("""
-                {"location": "here", "server_type": "small", "image": "123", "ssh_keys": ["45"], "networks": [67],
+                {"location": "here", "server_type": "small", "image": 123, "ssh_keys": [45], "networks": [67],
                  "labels": {"scrimp-orchestrator": ""}}""");
         String get = "GET /servers?name=" + NAME;
         assertThat(requests).containsExactly("POST /servers", get, get, "DELETE /servers/9000000000", get);
@@ -132,13 +134,31 @@ class ActuatorTest {
     }
 
     @Test
+    void anOrderWithoutAConnectionMadeNothingButOneWithoutAnAnswerMayHave() throws Exception {
+        // Bound, so that nobody else gets the port, but not listening.
+        try (Socket deaf = new Socket()) {
+            deaf.bind(new InetSocketAddress("127.0.0.1", 0));
+            Actuator actuator = actuator(ProviderType.WEBHOOK, "http://127.0.0.1:" + deaf.getLocalPort());
+            assertThatThrownBy(() -> actuator.add(ORDER)).isInstanceOf(RefusedException.class);
+        }
+        try (LocalHttp api = new LocalHttp(exchange -> {
+            requests.add(exchange.getRequestMethod());
+            exchange.close();
+        })) {
+            Actuator actuator = actuator(ProviderType.WEBHOOK, api.url());
+            assertThatThrownBy(() -> actuator.add(ORDER)).isNotInstanceOf(RefusedException.class);
+        }
+        assertThat(requests).containsExactly("POST");
+    }
+
+    @Test
     void aWebhookGetsNameTermAndScript() throws Exception {
         try (LocalHttp api = serve("202 {}", "200 {}")) {
-            Actuator actuator = actuator(ProviderType.WEBHOOK, api.url() + "/hook");
+            Actuator actuator = actuator(ProviderType.WEBHOOK, api.url() + "/hook/");
             actuator.add(ORDER);
             actuator.remove(NAME, 8);
         }
-        assertThat(requests).containsOnly("POST /hook");
+        assertThat(requests).containsOnly("POST /hook/");
         assertThat(bodies.get(0).path("script").asText()).isEqualTo(SCRIPT);
         assertThat(bodies.get(1)).hasToString("{\"action\":\"remove\",\"name\":\"" + NAME + "\",\"term\":8}");
     }
