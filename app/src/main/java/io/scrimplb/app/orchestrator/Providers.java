@@ -46,7 +46,8 @@ final class Providers {
             OrchestratorConfig.Provider provider = group.actuator().orElseThrow();
             Actuator actuator = Actuator.of(provider, directory);
             if (call.adds()) {
-                actuator.add(new Order(call.machine().name(), call.term(), seeds(view), token(group), provider.start()));
+                actuator.add(
+                        new Order(call.machine().name(), call.term(), seeds(view), token(group), provider.start()));
             } else {
                 actuator.remove(call.machine().name(), call.term());
             }

@@ -128,7 +128,8 @@ final class Scaler {
                         ledger.with(machine, State.RUNNING).withFailures(group.name(), 0),
                         info("machine-joined", machine.name() + " serves")));
             }
-            Optional<Step> step = mayRemove ? advance(machine, isPresent(machine, members), ledger, now) : Optional.empty();
+            Optional<Step> step =
+                    mayRemove ? advance(machine, isPresent(machine, members), ledger, now) : Optional.empty();
             if (step.isPresent()) {
                 return step;
             }
@@ -155,10 +156,7 @@ final class Scaler {
         List<Member> present = new ArrayList<>(members);
         for (Machine machine : own) {
             // What happened while the master was cut off does not count: the machine may have served all the time.
-            if (gap
-                    || !seesMost
-                    || (machine.state() == State.RUNNING
-                            && isPresent(machine, members))) {
+            if (gap || !seesMost || (machine.state() == State.RUNNING && isPresent(machine, members))) {
                 since.remove(machine);
             }
             since.putIfAbsent(machine, now);
@@ -262,8 +260,7 @@ final class Scaler {
             return Optional.empty();
         }
         long absent = own.stream()
-                .filter(machine -> machine.state() != State.REMOVED
-                        && !isPresent(machine, members))
+                .filter(machine -> machine.state() != State.REMOVED && !isPresent(machine, members))
                 .count();
         if (members.size() + absent >= group.max() || ledger.machines().size() >= Ledger.MAX_MACHINES) {
             return limit(ledger, warning("scaling-limited", demand.reason() + ", but max is reached"));
@@ -282,8 +279,7 @@ final class Scaler {
 
     private Optional<Step> drain(Ledger ledger, List<Machine> own, List<Member> members, long now) {
         Optional<Machine> newest = own.stream()
-                .filter(machine -> machine.state() == State.RUNNING
-                        && isPresent(machine, members))
+                .filter(machine -> machine.state() == State.RUNNING && isPresent(machine, members))
                 .reduce((older, newer) -> newer);
         if (has(own, State.DRAINING) || (newest.isEmpty() && !dryRun)) {
             return Optional.empty();

@@ -32,17 +32,21 @@ class OrchestratorPartitionIT {
     void whenTheMasterIsCutOffOnlyTheOthersReplaceIt() throws Exception {
         start();
         Waiting.until("all three work", () -> status("lb1").path("workers").size() == 3);
-        Waiting.until("the master acts", () -> status(masterOf("lb1")).path("fencing-term").asLong() > 0);
+        Waiting.until(
+                "the master acts",
+                () -> status(masterOf("lb1")).path("fencing-term").asLong() > 0);
         String named = masterOf("lb1");
         String cut = HOSTS.contains(named) ? named : "lb1";
         String other = cut.equals("lb1") ? "lb2" : "lb1";
 
         long start = System.nanoTime();
         fabric.isolate(cut);
-        Waiting.until("it holds still", () -> status(cut).path("obstacle").asText().contains("hears only 1 of 3"));
+        Waiting.until(
+                "it holds still", () -> status(cut).path("obstacle").asText().contains("hears only 1 of 3"));
         Figures.tell("a master that is cut off tells so", Figures.since(start));
         Path calls = directory.resolve("command.calls");
-        Waiting.until("a replacement is ordered", () -> !Files.readAllLines(calls).isEmpty());
+        Waiting.until(
+                "a replacement is ordered", () -> !Files.readAllLines(calls).isEmpty());
         Figures.tell("the others have ordered a replacement", Figures.since(start));
         Waiting.until("they know it", () -> machines(masterOf(other)).size() == 1);
 
@@ -66,7 +70,8 @@ class OrchestratorPartitionIT {
                 {"provider": "manual", "provider-config": {"addresses": ["%s", "%s", "%s"]},
                  "load-balancer-config": {"orchestrator": {"voters": 3, "min": 3, "max": 6, "sustain": "3s",
                    "actuator": {"type": "command", "command": "%s", "start": "true"}}}}
-                """.formatted(fabric.address(1), fabric.address(2), fabric.address(3), command));
+                """.formatted(
+                        fabric.address(1), fabric.address(2), fabric.address(3), command));
         for (String host : HOSTS) {
             fabric.host(host, HOSTS.indexOf(host) + 1);
         }
@@ -74,11 +79,14 @@ class OrchestratorPartitionIT {
         for (String host : HOSTS) {
             // A master that waits long for a busy disk is replaced, and its order would then never be sent.
             List<String> under = new ArrayList<>(fabric.on(host));
-            under.addAll(List.of("sh", "-c", "mount -t tmpfs -o mode=700 state \"$STATE_DIRECTORY\" && exec \"$@\"", "sh"));
+            under.addAll(
+                    List.of("sh", "-c", "mount -t tmpfs -o mode=700 state \"$STATE_DIRECTORY\" && exec \"$@\"", "sh"));
             rig.scrimp("lb", "-c", file.toString())
                     .environment("HOSTNAME", host)
                     .environment("SCRIMP_CLUSTER_SECRET", secret)
-                    .environment("STATE_DIRECTORY", Files.createDirectory(directory.resolve(host)).toString())
+                    .environment(
+                            "STATE_DIRECTORY",
+                            Files.createDirectory(directory.resolve(host)).toString())
                     .under(under)
                     .start();
         }

@@ -250,7 +250,7 @@ class WholeFleetIT {
                 """.formatted(
                         TOKEN,
                         Stream.of(FIRST, SPARE, List.of("client"))
-.flatMap(List::stream)
+                                .flatMap(List::stream)
                                 .map(host -> "'" + address(host) + ":9494'")
                                 .toList()));
         List<String> arguments = new ArrayList<>(fabric.on("data").subList(1, 4));

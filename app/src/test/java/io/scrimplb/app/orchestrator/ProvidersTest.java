@@ -35,7 +35,8 @@ class ProvidersTest {
         assertThat(command.toFile().setExecutable(true)).isTrue();
         OrchestratorConfig.Server none = new OrchestratorConfig.Server("", "", "", List.of(), "");
         Provider provider = new Provider(ProviderType.COMMAND, "", Optional.of(command), Optional.empty(), "", none);
-        Group shop = new Group(Optional.of("shop"), List.of(), 1, 2, List.of(), Simulation.TIMING, Optional.of(provider));
+        Group shop =
+                new Group(Optional.of("shop"), List.of(), 1, 2, List.of(), Simulation.TIMING, Optional.of(provider));
         Providers providers = new Providers(
                 new OrchestratorConfig(1, false, Optional.empty(), List.of(shop)), Optional.of(secret), directory);
         Member self = Simulation.member("lb");
