@@ -29,6 +29,9 @@ final class Steward {
     private final Consumer<ClusterEvent> events;
     private final Map<String, Scaler> scalers = new LinkedHashMap<>();
     private final Map<String, Long> balancersSeen = new HashMap<>();
+    /** What the groups ask for while the master may not act. The scalers do not see it, so that it never counts for {@code sustain}. */
+    private final Map<String, Demand> watched = new LinkedHashMap<>();
+
     private Ledger ledger = Ledger.EMPTY;
     private Optional<Scaler.Step> pending = Optional.empty();
     private Optional<String> minority = Optional.empty();
@@ -51,7 +54,13 @@ final class Steward {
     /** Call it at each beat of a master. Make the call that it returns at once, and tell when it has {@link #finished}. */
     Optional<Scaler.Call> tick(Census census, long now) {
         Ledger held = store.held().orElse(null);
+        watched.clear();
         if (held == null) {
+            if (store.obstacle().isPresent()) {
+                forget = false;
+                config.groups()
+                        .forEach(each -> watched.put(each.name(), Demand.of(each, census.membersOf(each), census)));
+            }
             return Optional.empty();
         }
         if (held.version().term() != ledger.version().term()) {
@@ -132,7 +141,7 @@ final class Steward {
         return Optional.ofNullable(scalers.get(call.machine().group()));
     }
 
-    /** Stops counting the load balancers that are away now. */
+    /** Stops counting the load balancers that are away now. Lapses if the master may not act: later, others may be away. */
     void forgetAbsent() {
         forget = true;
     }
@@ -146,6 +155,7 @@ final class Steward {
     Map<String, Demand> demands() {
         Map<String, Demand> demands = new LinkedHashMap<>();
         scalers.forEach((name, scaler) -> demands.put(name, scaler.demand()));
+        demands.putAll(watched);
         return demands;
     }
 

@@ -7,6 +7,7 @@ import io.scrimplb.app.orchestrator.Ledger.State;
 import io.scrimplb.app.orchestrator.Simulation.Node;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongConsumer;
@@ -139,6 +140,37 @@ class PromisesTest {
         fleet.run(10_000);
         assertThat(fleet.ordered).hasSize(1);
         assertThat(fleet.terms.get(0)).isGreaterThan(term);
+    }
+
+    @Test
+    void aMasterThatIsCutOffReportsWhatItSeesNow() {
+        Simulation fleet = settled(1, 3, 3, 9, false);
+        Node master = fleet.masters().get(0);
+        master.side = 1;
+        fleet.run(5_000);
+        assertThat(master.steward.demands().get("load balancers").reason()).isEqualTo("there are 1, and min is 3");
+        fleet.nodes.stream().filter(node -> node != master).findFirst().ifPresent(node -> {
+            node.side = 1;
+            node.deaf = true;
+        });
+        fleet.run(1_000);
+        assertThat(master.steward.demands().get("load balancers").reason()).isEqualTo("there are 2, and min is 3");
+    }
+
+    @Test
+    void anOrderToForgetLapsesAtAMasterThatMayNotAct() {
+        Simulation fleet = settled(1, 3, 1, 9, false);
+        fleet.cloud.putAll(Map.of("a", 0L, "b", 0L, "c", 0L));
+        fleet.run(2_000);
+        Node master = fleet.masters().get(0);
+        fleet.nodes.forEach(node -> node.alive = node == master);
+        fleet.cloud.clear();
+        fleet.run(5_000);
+        master.steward.forgetAbsent();
+        fleet.run(1_000);
+        fleet.heal();
+        fleet.run(20_000);
+        assertThat(master.steward.obstacle().orElseThrow()).contains("sees only 3 of 6");
     }
 
     @Test
