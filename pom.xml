@@ -57,6 +57,8 @@
       leaked one was last used, set targetRecords to 4; that takes a fifth more time.
     -->
     <scrimp.test.jvm>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading</scrimp.test.jvm>
+    <!-- Tag of the integration tests that only the profile 'all' runs. -->
+    <scrimp.test.without>long</scrimp.test.without>
   </properties>
 
   <dependencyManagement>
@@ -430,6 +432,7 @@
             <trimStackTrace>false</trimStackTrace>
             <!-- They wait for other processes most of the time. Each takes ports of its own. -->
             <forkCount>3</forkCount>
+            <excludedGroups>${scrimp.test.without}</excludedGroups>
             <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>
               <scrimp.test.fork>${surefire.forkNumber}</scrimp.test.fork>
@@ -506,6 +509,13 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- Also the long stories with whole fleets. -->
+      <id>all</id>
+      <properties>
+        <scrimp.test.without/>
+      </properties>
+    </profile>
     <profile>
       <!-- For the package and the image: the same jar in a third of the time, without the tests and Error Prone. -->
       <id>jar-only</id>

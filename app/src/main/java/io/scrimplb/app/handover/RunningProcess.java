@@ -95,11 +95,22 @@ public final class RunningProcess implements AutoCloseable {
         }
     }
 
+    /** The other process may refuse this one and hang up before it has read anything. Its reason can still be read then. */
+    private static void introduce(HandoverConnection connection, String version) throws HandoverException {
+        try {
+            connection.send(HandoverServer.introduction(connection, HandoverConnection.HELLO, version));
+        } catch (HandoverException e) {
+            if (e.kind() != Kind.GONE) {
+                throw e;
+            }
+        }
+    }
+
     private static Optional<RunningProcess> greet(Path directory, HandoverConnection connection, String version)
             throws HandoverException, IOException {
         boolean greeted = false;
         try {
-            connection.send(HandoverServer.introduction(connection, HandoverConnection.HELLO, version));
+            introduce(connection, version);
             JsonNode welcome = connection.receive(HandoverConnection.WELCOME, ANSWER);
             log.info(
                     "replacing process {}, version {}",

@@ -86,7 +86,15 @@ final class ControlSide implements AutoCloseable {
         this.control = new ControlLoop(
                 registry,
                 new ControlResults(
-                        proxy, acme, metrics, conditions, missingCertificates, savedBackends, cluster, parents, listen.open()),
+                        proxy,
+                        acme,
+                        metrics,
+                        conditions,
+                        missingCertificates,
+                        savedBackends,
+                        cluster,
+                        parents,
+                        listen.open()),
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         this.tunnels = new TunnelledBackends(proxy, control);

@@ -110,7 +110,14 @@ public final class LoadBalancer implements RunningRole {
         this.fleet = new FleetMonitor(
                 this::adminStatus, () -> control.status().settled(), proxy, cluster, requestLogs.troubled(), config);
         this.orchestration = new Orchestration(
-                loaded.config(), proxy.traffic(), routing.conditions(), routing.checks(), readiness, entries, fleet, this::adminStatus);
+                loaded.config(),
+                proxy.traffic(),
+                routing.conditions(),
+                routing.checks(),
+                readiness,
+                entries,
+                fleet,
+                this::adminStatus);
         store.listen(fleet.configurationChanges());
         certificates.listen(delivery::deliver);
         metrics.traffic(proxy.traffic());

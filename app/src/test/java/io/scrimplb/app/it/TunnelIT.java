@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Backends that load balancers cannot reach. The full sizes: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
  */
 @Timeout(600)
+@Tag("long")
 class TunnelIT {
     private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", 40) * 1_000_000;
 
@@ -163,7 +165,8 @@ class TunnelIT {
         Scrimp visitors = steadyVisitor();
         loadBalancer("lb1", "--replace");
         assertThat(first.awaitExit()).isZero();
-        Waiting.until("the new process has the tunnel", () -> metrics("lb1", 9494).contains("scrimp_tunnels 1"));
+        Waiting.until(
+                "the new process has the tunnel", () -> metrics("lb1", 9494).contains("scrimp_tunnels 1"));
         backend.term();
         assertThat(backend.awaitExit()).isZero();
         backend("home", database);

@@ -91,7 +91,7 @@ final class HubTunnel {
             stream.ended(Refusal.full(), true);
         } else {
             waiting.put(stream, port);
-            stream.whenAbandoned(() -> waiting.remove(stream));
+            stream.waits(() -> waiting.remove(stream));
         }
     }
 

@@ -316,9 +316,9 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
         stream = opener.apply(this, to);
     }
 
-    /** Without a tunnel, nobody was asked. The request may then wait in the queue, as when an application restarts. */
+    /** If the tunnel came late or never, the endpoint is not silent. The request may then wait in the queue, as when an application restarts. */
     private IOException late() {
-        return stream != null && stream.hasBegun()
+        return stream != null && stream.hasBegunAtOnce()
                 ? new ConnectTimeoutException("no answer through the tunnel")
                 : TunnelException.missing("its tunnel is down");
     }

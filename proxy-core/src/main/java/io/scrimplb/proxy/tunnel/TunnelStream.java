@@ -24,6 +24,7 @@ final class TunnelStream {
     private @Nullable Chunks arrived;
     private @Nullable ChannelFuture lastWrite;
     private Runnable abandoned = () -> {};
+    private volatile boolean waited;
     private boolean connected;
     private boolean inputEnded;
     private boolean outputEnded;
@@ -40,9 +41,9 @@ final class TunnelStream {
 
     // ---- what the channel asks for, on its own thread
 
-    /** Whether it has got a connection. */
-    boolean hasBegun() {
-        return place != null;
+    /** Whether it got a connection without waiting for one, so that the endpoint had all the time to answer. */
+    boolean hasBegunAtOnce() {
+        return place != null && !waited;
     }
 
     /** Sends buffers, and takes ownership of them. */
@@ -133,9 +134,10 @@ final class TunnelStream {
 
     // ---- what the connection reports
 
-    /** Sets what happens if the channel closes before the stream has a connection. */
-    void whenAbandoned(Runnable task) {
-        abandoned = task;
+    /** It has to wait for a connection. @param givenUp runs if the channel closes first */
+    void waits(Runnable givenUp) {
+        waited = true;
+        abandoned = givenUp;
     }
 
     boolean isClosed() {
