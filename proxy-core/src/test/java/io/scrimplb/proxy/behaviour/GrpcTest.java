@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
+import io.grpc.Deadline;
 import io.grpc.InsecureServerCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
@@ -347,10 +348,15 @@ class GrpcTest {
     @Test
     void aDeadlineEndsTheCallAtTheServerToo() throws Exception {
         ManagedChannel channel = start();
-        CallOptions soon = CallOptions.DEFAULT.withDeadlineAfter(500, TimeUnit.MILLISECONDS);
+        // The first call takes long, and this one has to reach the server in time.
+        ClientCalls.blockingUnaryCall(channel, UNARY, CallOptions.DEFAULT, "first");
+        Deadline soon = Deadline.after(500, TimeUnit.MILLISECONDS);
 
-        assertThatThrownBy(() -> ClientCalls.blockingUnaryCall(channel, NEVER, soon, ""))
-                .hasMessageContaining("DEADLINE_EXCEEDED");
+        // The server has a timer too. If that is quicker, it resets the stream, and the proxy answers 502.
+        assertThatThrownBy(
+                        () -> ClientCalls.blockingUnaryCall(channel, NEVER, CallOptions.DEFAULT.withDeadline(soon), ""))
+                .hasMessageMatching("(?s)DEADLINE_EXCEEDED.*|UNAVAILABLE.*upstream-reset.*");
+        assertThat(soon.isExpired()).as("not before the deadline").isTrue();
         assertThat(cancelled.await(10, TimeUnit.SECONDS)).isTrue();
     }
 
