@@ -109,7 +109,7 @@ record ClusterStack(
                 .setMembershipChangePolicy(new LoadBalancersFirst());
         BoundedMulticast multicast = new BoundedMulticast(viewRules::restricted);
         BoundedUnicast unicast = new BoundedUnicast(viewRules::restricted);
-        JChannel channel = new JChannel(
+        JChannel channel = new CodedChannel(
                 transport,
                 discovery,
                 merger,
@@ -140,7 +140,7 @@ record ClusterStack(
         try {
             SafeMessages.install();
             ViewRules rules = new ViewRules(id -> null);
-            new JChannel(
+            new CodedChannel(
                             new SHARED_LOOPBACK(),
                             new SHARED_LOOPBACK_PING(),
                             new PartitionMerger(List::of, rules),

@@ -6,6 +6,7 @@ import java.util.function.Supplier;
 import org.jgroups.BaseMessage;
 import org.jgroups.BytesMessage;
 import org.jgroups.EmptyMessage;
+import org.jgroups.Global;
 import org.jgroups.Header;
 import org.jgroups.Message;
 import org.jgroups.MessageFactory;
@@ -29,12 +30,22 @@ public final class SafeMessages extends MessageFactory {
     private static final String FILTER_PROPERTY = "jgroups.deserialization.filter";
     private static final String NOTHING = "!*";
 
+    /**
+     * Our tables of the types that have a number on the wire. JGroups' own would let a frame name any of its 60 types, and
+     * load 120 classes at each start.
+     */
+    static final String MAGIC_NUMBERS = "io/scrimplb/membership/transport/magic-numbers.xml";
+
+    static final String PROTOCOL_IDS = "io/scrimplb/membership/transport/protocol-ids.xml";
+
     private SafeMessages() {}
 
     /** Call this before the process opens its first JGroups channel. Idempotent. */
     public static void install() {
         // JGroups reads this when it first deserialises something.
         System.setProperty(FILTER_PROPERTY, NOTHING);
+        System.setProperty(Global.MAGIC_NUMBER_FILE, MAGIC_NUMBERS);
+        System.setProperty(Global.PROTOCOL_ID_FILE, PROTOCOL_IDS);
         LogFactory.setCustomLogFactory(QuietLog.factory());
         synchronized (SafeMessages.class) {
             creators[Message.BYTES_MSG] = BoundedBytes::new;

@@ -19,12 +19,11 @@ import java.util.Random;
 import java.util.UUID;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
-import org.jgroups.EmptyMessage;
 import org.jgroups.Header;
 import org.jgroups.Message;
 import org.jgroups.ObjectMessage;
 import org.jgroups.conf.ClassConfigurator;
-import org.jgroups.protocols.AUTH;
+import org.jgroups.protocols.AuthHeader;
 import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.FailureDetection.HeartbeatHeader;
 import org.jgroups.protocols.PingHeader;
@@ -40,6 +39,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Malformed frames on accepted connections: with the secret, or in a cluster without one. */
 class FramesAttackTest extends AttackTest {
+    /** The number of the protocol AUTH in the table of JGroups. Ours does not have it. */
+    private static final short AUTH_ID = 23;
+
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void classesChosenByTheSenderAreNeverInstantiated(boolean secured) throws Exception {
@@ -47,15 +49,15 @@ class FramesAttackTest extends AttackTest {
         Address target = lb1.membership().channel().getAddress();
         byte[] constructed = RawPeer.content(new ObjectMessage(target, new HarmfulClass.Constructed()));
         byte[] serialised = RawPeer.content(new ObjectMessage(target, new HarmfulClass.Serialised()));
-        byte[] named =
-                headers(1, ClassConfigurator.getProtocolId(AUTH.class), authHeader(HarmfulClass.Constructed.class));
+        byte[] header = authHeader(HarmfulClass.Constructed.class);
+        byte[] named = headers(1, AUTH_ID, header);
         // Checks that the bytes are effective: stock JGroups runs the constructors.
         int before = HarmfulClass.TRIGGERED.get();
         new ObjectMessage().readFrom(new ByteArrayDataInputStream(constructed, 3, constructed.length));
         assertThat(HarmfulClass.TRIGGERED.get()).isEqualTo(before + 1);
         assertThatExceptionOfType(ClassCastException.class)
                 .as("it is no token, which is seen when it is made")
-                .isThrownBy(() -> new EmptyMessage().readFrom(new ByteArrayDataInputStream(named, 3, named.length)));
+                .isThrownBy(() -> new AuthHeader().readFrom(new ByteArrayDataInputStream(header, 2, header.length)));
         assertThat(HarmfulClass.TRIGGERED.get()).isEqualTo(before + 2);
 
         for (byte[] frame : List.of(constructed, serialised, named)) {
