@@ -1,12 +1,17 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -42,6 +47,7 @@ class DayInTheLifeIT {
 
     private final Map<String, Scrimp> members = new HashMap<>();
     private final List<String> failed = new ArrayList<>();
+    private final Map<String, Duration> wrongClocks = new HashMap<>();
     private Fabric fabric;
     private Scrimp visitors;
 
@@ -116,18 +122,26 @@ class DayInTheLifeIT {
             second[0].term();
             second[0].awaitExit();
         });
+        // From here on, no two hosts agree on the time.
+        wrongClocks.putAll(Map.of("three", Duration.ofDays(-2), "two", Duration.ofHours(5)));
         step("restart the only backend of an application", !ENDS_SESSIONS, () -> {
             end("backend three");
-            startBackend("three").awaitLog("joined the cluster");
+            assertClock("three", startBackend("three").awaitLog("joined the cluster"));
             awaitEndpoints("shop", "three:8083");
         });
         for (String host : BALANCERS) {
             step("restart load balancer " + host, ENDS_SESSIONS, () -> {
                 end("lb " + host);
-                startBalancer(host);
+                assertClock(host, startBalancer(host).awaitLog("load balancer ready"));
                 Waiting.patiently("it is ready", () -> isReady(host));
             });
         }
+        step("add and remove an application while the clocks are wrong", !ENDS_SESSIONS, () -> {
+            announce("three", "blog", 8082, http("blog.test"));
+            awaitEndpoints("blog", "three:8082");
+            withdraw("three", "blog");
+            awaitEndpoints("blog");
+        });
 
         assertThat(failed).isEmpty();
     }
@@ -185,8 +199,19 @@ class DayInTheLifeIT {
         return backend;
     }
 
+    /** @param line of the host's log, which begins with the time */
+    private void assertClock(String host, String line) {
+        Instant logged =
+                OffsetDateTime.parse(line.substring(0, line.indexOf(' '))).toInstant();
+        assertThat(logged)
+                .isCloseTo(
+                        Instant.now().plus(wrongClocks.getOrDefault(host, Duration.ZERO)),
+                        within(10, ChronoUnit.MINUTES));
+    }
+
     private Rig.Launch launch(String host, String... arguments) {
-        return rig.scrimp(arguments)
+        Rig.Launch launch = rig.scrimp(arguments);
+        return (wrongClocks.containsKey(host) ? launch.clockAhead(wrongClocks.get(host)) : launch)
                 .environment(
                         "STATE_DIRECTORY",
                         directory.resolve(arguments[0] + "-" + host).toString())

@@ -71,6 +71,16 @@ final class Rig implements AfterEachCallback {
             return this;
         }
 
+        /** Its wall clock is wrong by so much; negative for one that is behind. Timers keep their pace. */
+        Launch clockAhead(Duration offset) {
+            // The program would stand between signals and the process, so only its library is used.
+            find("faketime", "faketime");
+            return environment("LD_PRELOAD", "/usr/$LIB/faketime/libfaketimeMT.so.1")
+                    .environment("FAKETIME", "%+d".formatted(offset.toSeconds()))
+                    .environment("FAKETIME_DONT_FAKE_MONOTONIC", "1")
+                    .environment("FAKETIME_FORCE_MONOTONIC_FIX", "0");
+        }
+
         /** Where it is started; a file of the usual name there would be read. */
         Launch in(Path workingDirectory) {
             directory = workingDirectory;
