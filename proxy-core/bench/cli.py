@@ -30,7 +30,7 @@ def main(arguments: list[str]) -> int:
     for signal_ in (signal.SIGTERM, signal.SIGHUP, signal.SIGALRM, signal.SIGINT):
         signal.signal(signal_, _end)
     # The command for everything is the one without a word.
-    commands = ("measure", "report", "syscalls", "sizes", "first-seconds")
+    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small")
     if not arguments or arguments[0] not in (*commands, "-h", "--help"):
         arguments = ["measure", *arguments]
     options = _parser().parse_args(arguments)
@@ -53,7 +53,7 @@ def _end(number: int, _frame: object) -> None:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="run", description="Compares Scrimp LB with other proxies on this machine.")
-    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds}")
+    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small}")
 
     measure = commands.add_parser("measure", help="measure and print the tables (the default)")
     measure.set_defaults(command=_measure)
@@ -72,22 +72,33 @@ def _parser() -> argparse.ArgumentParser:
     _add_common(trace, "default 5", "default 10", "default 5")
     trace.set_defaults(duration=5, warmup=10, later_warmup=5)
 
-    small = commands.add_parser("sizes", help="memory while idle, and the time until the first answer")
-    small.set_defaults(command=_sizes, quick=True)
-    _add_programs(small)
-    small.add_argument("--starts", type=_positive, default=5, help="for the median (default %(default)s)")
-    small.add_argument("--connections", type=_positive, default=10_000, help="idle ones (default %(default)s)")
-    small.add_argument("--settle", type=int, default=15, help="seconds until it counts as idle (default %(default)s)")
+    for name, text, tables in (
+        ("sizes", "memory while idle, and the time until the first answer", [_sizes]),
+        ("first-seconds", "latency and CPU time right after a start", [_first_seconds]),
+        ("small", "both of these", [_sizes, _first_seconds]),
+    ):
+        installed = commands.add_parser(name, help=text)
+        installed.set_defaults(command=_tables, tables=tables)
+        _add_programs(installed)
+        installed.add_argument("--starts", type=_positive, default=5, help="for the median (default %(default)s)")
+        if _sizes in tables:
+            _add_sizes(installed)
+        if _first_seconds in tables:
+            _add_first_seconds(installed)
+    return parser
 
-    first = commands.add_parser("first-seconds", help="latency and CPU time right after a start")
-    first.set_defaults(command=_first_seconds, quick=True)
-    _add_programs(first)
-    first.add_argument("--starts", type=_positive, default=3, help="for the median (default %(default)s)")
-    first.add_argument("--rate", type=_positive, default=1000, help="requests a second (default %(default)s)")
-    first.add_argument(
+
+def _add_sizes(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--connections", type=_positive, default=10_000, help="idle ones (default %(default)s)")
+    parser.add_argument("--settle", type=int, default=15, help="seconds until it counts as idle (default %(default)s)")
+
+
+def _add_first_seconds(parser: argparse.ArgumentParser) -> None:
+    parser.add_argument("--rate", type=_positive, default=1000, help="requests a second (default %(default)s)")
+    parser.add_argument(
         "--until", type=_positive, nargs="+", default=[3, 10, 60], help="ends of the periods (default 3 10 60)"
     )
-    return parser
+    parser.add_argument("--unready", action="store_true", help="begin at the first answer, before /readyz says so")
 
 
 def _add_common(parser: argparse.ArgumentParser, seconds: str, warm_up: str, later: str) -> None:
@@ -217,17 +228,20 @@ def _as_installed(options: argparse.Namespace) -> Iterator[list[Peer]]:
         yield peers
 
 
-def _sizes(options: argparse.Namespace) -> None:
+def _tables(options: argparse.Namespace) -> None:
     cpus = machine.choose_cpus(options.proxy_cpu, options.load_cpu)
     with _as_installed(options) as peers:
-        measure_sizes(SizePlan(peers, options.starts, options.connections, options.settle, cpus), _say)
+        for table in options.tables:
+            table(options, peers, cpus)
 
 
-def _first_seconds(options: argparse.Namespace) -> None:
-    cpus = machine.choose_cpus(options.proxy_cpu, options.load_cpu)
-    with _as_installed(options) as peers:
-        plan = first_seconds.StartPlan(peers, options.starts, options.rate, sorted(set(options.until)), cpus)
-        first_seconds.measure(plan, _say)
+def _sizes(options: argparse.Namespace, peers: list[Peer], cpus: machine.Cpus) -> None:
+    measure_sizes(SizePlan(peers, options.starts, options.connections, options.settle, cpus), _say)
+
+
+def _first_seconds(options: argparse.Namespace, peers: list[Peer], cpus: machine.Cpus) -> None:
+    ends = sorted(set(options.until))
+    first_seconds.measure(first_seconds.StartPlan(peers, options.starts, options.rate, ends, options.unready, cpus), _say)
 
 
 def _syscalls(options: argparse.Namespace) -> None:

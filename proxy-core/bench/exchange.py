@@ -11,7 +11,7 @@ from scenarios import HOST
 _START_SECONDS = 30
 
 
-def get(port: int, path: str, encrypted: bool = False) -> tuple[int, bytes, str]:
+def get(port: int, path: str, encrypted: bool = False, host: str = HOST) -> tuple[int, bytes, str]:
     """Status, body, and which of the origin's endpoints answered."""
     if encrypted:
         # Everybody shows a certificate that was made a moment ago; what is tried is the answer.
@@ -20,26 +20,31 @@ def get(port: int, path: str, encrypted: bool = False) -> tuple[int, bytes, str]
     else:
         connection = http.client.HTTPConnection("127.0.0.1", port, timeout=5)
     try:
-        connection.request("GET", path, headers={"Host": HOST, "Connection": "close"})
+        connection.request("GET", path, headers={"Host": host, "Connection": "close"})
         response = connection.getresponse()
         return response.status, response.read(), response.getheader("X-Endpoint", "")
     finally:
         connection.close()
 
 
-def await_answer(name: str, process: Process, port: int) -> None:
+def await_answer(name: str, process: Process, port: int, path: str = "/small", host: str = HOST) -> None:
     """Waits for the first 200."""
     deadline = time.monotonic() + _START_SECONDS
     while time.monotonic() < deadline:
         if process.ended():
             raise Failure(f"{name} ended at once: {process.last_words()}")
         try:
-            if get(port, "/small")[0] == 200:
+            if get(port, path, host=host)[0] == 200:
                 return
         except (OSError, http.client.HTTPException):
             pass
-        time.sleep(0.02)
+        time.sleep(0.01)
     raise Failure(f"{name} did not answer 200 on port {port} within {_START_SECONDS} s: {process.last_words()}")
+
+
+def await_ready(name: str, process: Process, admin_port: int) -> None:
+    """Waits until Scrimp LB asks for clients."""
+    await_answer(name, process, admin_port, "/readyz", "localhost")
 
 
 def check(name: str, port: int, path: str, expected: bytes, encrypted: bool) -> None:

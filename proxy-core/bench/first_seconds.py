@@ -1,4 +1,4 @@
-"""What the first clients of a proxy see: latency and CPU time in the seconds after its first answer."""
+"""What the first clients of a proxy see: latency and CPU time in the seconds after it has got ready."""
 
 import statistics
 import tempfile
@@ -12,7 +12,7 @@ import machine
 import origin
 import peers as peers_module
 from load import Figures, Load
-from peers import Peer, Site
+from peers import Peer, Scrimp, Site
 from process import Process
 from procfs import Cpu, pss_kib
 from scenarios import BY_NAME
@@ -23,7 +23,8 @@ class StartPlan:
     peers: list[Peer]
     starts: int
     rate: int  # requests a second
-    ends: list[int]  # of the periods, in seconds after the first answer, ascending
+    ends: list[int]  # of the periods, in seconds after it is ready, ascending
+    unready: bool  # load from the first answer on, without waiting for /readyz
     cpus: machine.Cpus
 
     def periods(self) -> list[tuple[int, int]]:
@@ -56,10 +57,10 @@ def measure(plan: StartPlan, say: Callable[[str], None]) -> None:
                 say(f"{peer.name}, start {start + 1} …")
                 home = directory / f"{peer.name}-{start}"
                 home.mkdir()
-                site = Site(home, ports.free(), ports.free(), ports.free(), None, addresses)
+                site = Site(home, ports.free(), ports.free(), ports.free(), None, addresses, ports.free())
                 seen[peer.name].append(_one_start(plan, peer, site, load, start))
     say(f"\n{plan.rate:,} requests a second; each program has one CPU. Median of {plan.starts} starts [least–most].\n")
-    say("| | seconds | p99, ms | p99.9, ms | CPU µs a request | MB (PSS) | errors |\n|---|---|---|---|---|---|---|")
+    say("| | seconds | p99, ms | longest, ms | CPU µs a request | MB (PSS) | errors |\n|---|---|---|---|---|---|---|")
     for name, starts in seen.items():
         for (begin, end), periods in zip(plan.periods(), zip(*starts)):
             say(row(name, begin, end, periods))
@@ -70,6 +71,8 @@ def _one_start(plan: StartPlan, peer: Peer, site: Site, load: Load, seed: int) -
     process = Process(command, plan.cpus.proxy, site.directory / "log", peers_module.environment(additions))
     try:
         exchange.await_answer(peer.name, process, site.http_port)
+        if isinstance(peer, Scrimp) and not plan.unready:
+            exchange.await_ready(peer.name, process, site.admin_port)
         periods = []
         for begin, end in plan.periods():
             before = sum(Cpu().session(process.pid))
@@ -86,7 +89,7 @@ def row(name: str, begin: int, end: int, periods: tuple[Period, ...]) -> str:
 
     cells = [
         spread([period.figures.p99 / 1000 for period in periods], 1),
-        spread([period.figures.p999 / 1000 for period in periods], 1),
+        spread([period.figures.longest / 1000 for period in periods], 1),
         spread([1e6 * period.cpu_seconds / max(1, period.figures.requests) for period in periods], 0),
         spread([period.kib / 1024 for period in periods], 0),
         str(sum(period.figures.errors for period in periods)),

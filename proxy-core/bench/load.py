@@ -26,6 +26,7 @@ class Figures:
     p50: float
     p99: float
     p999: float
+    longest: float = 0  # only at a fixed rate
 
 
 class Load:

@@ -31,6 +31,7 @@ class Site:
     tcp_port: int
     certificate: Certificate | None  # when there is something to do by TLS
     endpoints: tuple[str, str]
+    admin_port: int = 0  # of Scrimp LB; 0 for any
 
 
 class Nginx:
@@ -161,7 +162,7 @@ class Caddy:
   servers {
     timeouts {
       read_header 10s
-      idle 60s
+      idle 600s
     }
   }
   log {
@@ -242,7 +243,7 @@ class Scrimp:
             "port": 0,
             "provider": "dummy",
             "resolver": "dummy",
-            "admin-address": "127.0.0.1:0",
+            "admin-address": f"127.0.0.1:{site.admin_port}",
             "load-balancer-config": {
                 "balance": "round-robin",
                 "static-backends": [{**backend, "addresses": list(site.endpoints)} for backend in backends],

@@ -46,12 +46,13 @@ class Sizes:
     name: str
     first_seconds: list[float] = field(default_factory=list)
     first_cpu_seconds: list[float] = field(default_factory=list)
+    ready_seconds: list[float] = field(default_factory=list)
     idle_kib: int = 0
     plain_kib: int | None = None
     tls_kib: int | None = None
 
     def row(self) -> str:
-        firsts = (self.first_seconds, self.first_cpu_seconds)
+        firsts = (self.first_seconds, self.first_cpu_seconds, self.ready_seconds)
         first = " | ".join(f"{statistics.median(seconds):.2f}" if seconds else "–" for seconds in firsts)
         sizes = [f"{kib / 1024:.0f}" if kib else "–" for kib in (self.idle_kib, self.plain_kib, self.tls_kib)]
         return f"| {self.name} | {first} | {' | '.join(sizes)} |"
@@ -78,13 +79,14 @@ def measure(plan: SizePlan, say: Callable[[str], None]) -> None:
             home = directory / peer.name
             home.mkdir()
             addresses = tuple(f"127.0.0.1:{port}" for port in endpoints)
-            site = Site(home, ports.free(), ports.free(), ports.free(), shown, addresses)
+            site = Site(home, ports.free(), ports.free(), ports.free(), shown, addresses, ports.free())
             say(f"{peer.name} …")
             seen += _measure(plan, peer, site, ports)
         facts = ", ".join(f"{value}" for key, value in machine.facts().items() if key == "cpu")
         say(f"\n{facts}; each program has one CPU. Memory in MB (PSS: what processes share is divided among them).\n")
         many = f"{plan.connections:,}"
-        say(f"| | first answer, s | CPU time until then, s | idle | {many} idle connections | {many} by TLS |\n|---|---|---|---|---|---|")
+        say(f"| | first answer, s | CPU time until then, s | ready, s | idle | {many} idle connections | {many} by TLS |")
+        say("|---|---|---|---|---|---|---|")
         for sizes in seen:
             say(sizes.row())
 
@@ -92,10 +94,15 @@ def measure(plan: SizePlan, say: Callable[[str], None]) -> None:
 def _measure(plan: SizePlan, peer: Peer, site: Site, ports: machine.Ports) -> list[Sizes]:
     sizes = Sizes(peer.name)
     for _ in range(plan.starts):
-        process, seconds = _start(plan, peer, site)
-        sizes.first_cpu_seconds.append(sum(Cpu().session(process.pid)))
-        process.stop()
-        sizes.first_seconds.append(seconds)
+        process, begun = _start(plan, peer, site)
+        try:
+            sizes.first_seconds.append(time.monotonic() - begun)
+            sizes.first_cpu_seconds.append(sum(Cpu().session(process.pid)))
+            if isinstance(peer, Scrimp):
+                exchange.await_ready(peer.name, process, site.admin_port)
+                sizes.ready_seconds.append(time.monotonic() - begun)
+        finally:
+            process.stop()
     found = [sizes]
     for encrypted in (False, True):
         cluster_port = ports.free()
@@ -123,6 +130,7 @@ def _measure(plan: SizePlan, peer: Peer, site: Site, ports: machine.Ports) -> li
 
 
 def _start(plan: SizePlan, peer: Peer, site: Site, cluster_port: int = 0) -> tuple[Process, float]:
+    """Returns after the first answer, with the moment of the start."""
     command, additions = peer.command(site)
     if isinstance(peer, Scrimp):
         file = site.directory / "scrimp.json"
@@ -136,7 +144,7 @@ def _start(plan: SizePlan, peer: Peer, site: Site, cluster_port: int = 0) -> tup
     except BaseException:
         process.stop()
         raise
-    return process, time.monotonic() - start
+    return process, start
 
 
 def _backend(plan: SizePlan, peer: Scrimp, site: Site, cluster_port: int) -> Process:
