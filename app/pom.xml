@@ -180,10 +180,7 @@
                   <!-- Its own tests, demos and sample stacks: ours is built in code. -->
                   <artifact>org.jgroups:jgroups</artifact>
                   <excludes>
-                    <!-- Not tests/perf: the table of message types names a class of it. -->
-                    <exclude>org/jgroups/tests/*.class</exclude>
-                    <exclude>org/jgroups/tests/rt/**</exclude>
-                    <exclude>org/jgroups/tests/byteman/**</exclude>
+                    <exclude>org/jgroups/tests/**</exclude>
                     <exclude>org/jgroups/demos/**</exclude>
                     <exclude>*.xsd</exclude>
                     <exclude>schema/**</exclude>

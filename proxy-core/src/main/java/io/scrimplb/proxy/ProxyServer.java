@@ -72,6 +72,8 @@ public final class ProxyServer implements AutoCloseable {
     private volatile long swaps;
     private boolean closed;
 
+    private volatile boolean sheddingRehearsed;
+
     private ProxyServer(ProxyOptions options) {
         loops = EventLoops.start(options.socketApis(), options.eventLoops());
         loops.dialer().use(tunnels);
@@ -310,7 +312,24 @@ public final class ProxyServer implements AutoCloseable {
      */
     public void rehearseShedding() throws IOException {
         shed(Shedding.NONE);
-        SheddingWarmUp.run(loops.api(), tls);
+        if (!sheddingRehearsed) {
+            SheddingWarmUp.run(loops.api(), tls);
+            sheddingRehearsed = true;
+        }
+    }
+
+    /**
+     * Makes the JVM load and compile the code that clients need, and does {@link #rehearseShedding}, which would otherwise delay the first
+     * of them. Blocks. Has no effect on clients, metrics and logs.
+     *
+     * @param limit longest time for the requests that it sends
+     * @return number of requests that were answered
+     * @throws IOException if no port can be opened
+     */
+    public int warmUp(Duration limit) throws IOException {
+        int answered = RequestWarmUp.run(loops.api(), tls, limit);
+        rehearseShedding();
+        return answered;
     }
 
     /** Explains what would happen to a request now. Changes nothing. Any thread but an event loop, since it may take some ten ms. */

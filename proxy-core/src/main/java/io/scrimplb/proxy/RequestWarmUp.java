@@ -9,6 +9,7 @@ import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.ListeningSockets;
+import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -23,9 +24,9 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Sends requests through a proxy of its own, so that the JVM loads the classes on their way and compiles the code that is needed most.
  * Otherwise the first clients would wait for that. Client, proxy and application share one event loop, which saves context switches.
  */
-public final class RequestWarmUp {
-    /** Enough for the JVM's first compiler, which takes a method after 200 calls. */
-    static final int REQUESTS = 600;
+final class RequestWarmUp {
+    /** Enough for the JVM's first compiler, which takes a method after 200 calls, also for the code that runs once per connection. */
+    static final int REQUESTS = 1_200;
 
     /** Connections at a time. */
     private static final int CLIENTS = 4;
@@ -71,24 +72,23 @@ public final class RequestWarmUp {
     /**
      * Sends the requests, and blocks until all are answered. Has no effect on proxies, and none on metrics and logs.
      *
-     * @param options of the proxy that will serve clients
      * @param limit longest time for the requests
      * @return number of requests that were answered
      * @throws IOException if no port can be opened
      */
-    public static int run(ProxyOptions options, Duration limit) throws IOException {
-        EventLoops loops = EventLoops.single(options.socketApi());
-        try (PrivateProxy proxy = open(loops, options)) {
+    static int run(SocketApi api, TlsContextFactory tls, Duration limit) throws IOException {
+        EventLoops loops = EventLoops.single(api);
+        try (PrivateProxy proxy = open(loops, tls)) {
             return send(loops, proxy.openHttp().address(), REQUESTS, limit);
         }
     }
 
-    private static PrivateProxy open(EventLoops loops, ProxyOptions options) throws IOException {
+    private static PrivateProxy open(EventLoops loops, TlsContextFactory tls) throws IOException {
         try {
             InetSocketAddress application = ListeningSockets.bind(
                             loops, PrivateProxy.anyPort(), loop -> new Responder(RESPONSE))
                     .address();
-            return new PrivateProxy(loops, new TlsContextFactory(options.tlsLibraries()), application, AccessLog.OFF);
+            return new PrivateProxy(loops, tls, application, AccessLog.OFF);
         } catch (IOException | RuntimeException | Error e) {
             loops.close();
             throw e;

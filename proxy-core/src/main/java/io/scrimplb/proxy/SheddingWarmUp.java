@@ -60,7 +60,7 @@ final class SheddingWarmUp implements AutoCloseable {
         return sockets;
     }
 
-    /** Blocks for about a second, mostly waiting. */
+    /** Blocks for a fraction of a second. */
     static void run(SocketApi api, TlsContextFactory tls) throws IOException {
         try (SheddingWarmUp rehearsal = new SheddingWarmUp(api, tls)) {
             rehearsal.sessions();
@@ -102,7 +102,15 @@ final class SheddingWarmUp implements AutoCloseable {
     private void idleConnection() throws IOException {
         try (Socket client = connect(opened(proxy.openHttp()))) {
             client.getOutputStream().write(REQUEST);
-            loop.executor().execute(() -> loop.shed(Shedding.ALL));
+            client.getInputStream().read();
+            loop.executor().execute(() -> {
+                // The first look notes that the connection is still, and the second one that it has stayed so.
+                long now = System.nanoTime();
+                loop.shedAt(Shedding.ALL, now);
+                loop.shedAt(Shedding.ALL, now + 2 * Shedding.IDLE_NANOS);
+                // In case the answer was not out yet.
+                loop.shed(Shedding.ALL);
+            });
             end(client);
         }
     }

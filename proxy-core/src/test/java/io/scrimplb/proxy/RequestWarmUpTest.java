@@ -18,14 +18,12 @@ import org.junit.jupiter.api.Timeout;
 class RequestWarmUpTest {
     @Test
     void allItsRequestsAreAnswered() throws Exception {
-        assertThat(RequestWarmUp.run(ProxyOptions.defaults(), Duration.ofSeconds(50)))
-                .isEqualTo(RequestWarmUp.REQUESTS);
+        assertThat(warmUp(ProxyOptions.defaults())).isEqualTo(RequestWarmUp.REQUESTS);
     }
 
     @Test
     void allItsRequestsAreAnsweredWithoutEpoll() throws Exception {
-        assertThat(RequestWarmUp.run(
-                        ProxyOptions.defaults().withTransport(ProxyOptions.Transport.NIO), Duration.ofSeconds(50)))
+        assertThat(warmUp(ProxyOptions.defaults().withTransport(ProxyOptions.Transport.NIO)))
                 .isEqualTo(RequestWarmUp.REQUESTS);
     }
 
@@ -72,6 +70,12 @@ class RequestWarmUpTest {
     private static int send(InetSocketAddress to, Duration limit) {
         try (EventLoops loops = EventLoops.single(ProxyOptions.defaults().socketApi())) {
             return RequestWarmUp.send(loops, to, RequestWarmUp.REQUESTS, limit);
+        }
+    }
+
+    private static int warmUp(ProxyOptions options) throws Exception {
+        try (ProxyServer proxy = ProxyServer.create(options)) {
+            return proxy.warmUp(Duration.ofSeconds(50));
         }
     }
 }

@@ -3,7 +3,6 @@ package io.scrimplb.app.cli;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.demo.Demo;
 import io.scrimplb.app.handover.ServiceManager;
-import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.app.jvm.MemorySaver;
 import io.scrimplb.app.runtime.Backend;
 import io.scrimplb.app.runtime.Lifecycle;
@@ -29,14 +28,14 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public int runLoadBalancer(LoadedConfig config, boolean replaces) {
-        MemorySaver.start(MemoryPlan.ofThisMachine(
-                Role.LOAD_BALANCER, config.config().loadBalancer().limits().memoryBytes()));
+        MemorySaver.start(
+                Role.LOAD_BALANCER, config.config().loadBalancer().limits().memoryBytes());
         return run(lifecycle -> LoadBalancerProcess.run(config, replaces, lifecycle));
     }
 
     @Override
     public int runBackend(LoadedConfig config) {
-        MemorySaver.start(MemoryPlan.ofThisMachine(Role.BACKEND, OptionalLong.empty()));
+        MemorySaver.start(Role.BACKEND, OptionalLong.empty());
         return run(lifecycle -> {
             Backend backend = Backend.start(config);
             ServiceManager.ready(System.getenv());

@@ -28,13 +28,18 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] args) {
-        setDefault(LEAK_DETECTION, "disabled");
-        setDefault(OWN_DIRECT_MEMORY, "true");
-        setDefault(FLIGHT_RECORDER_EVENTS, "false");
+        setDefaults();
         PrintWriter out = new PrintWriter(System.out, true, StandardCharsets.UTF_8);
         PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
         System.exit(
                 new ScrimpProgram(new DefaultRoleRunner(out), System.getenv(), out, err, Main::interactive).run(args));
+    }
+
+    /** Before any class of a library is loaded. */
+    static void setDefaults() {
+        setDefault(LEAK_DETECTION, "disabled");
+        setDefault(OWN_DIRECT_MEMORY, "true");
+        setDefault(FLIGHT_RECORDER_EVENTS, "false");
     }
 
     private static void setDefault(String property, String value) {

@@ -164,10 +164,10 @@ final class SettingsSchema {
     private SettingsSchema() {}
 
     private static Key<?> own(Key<?> common) {
-        if (common.equals(FILTERS)) {
+        if (common.name().equals(FILTERS.name())) {
             return OWN_FILTERS;
         }
-        return common.equals(RolloutSchema.ROLLOUT) ? RolloutSchema.OWN_ROLLOUT : common.inherited();
+        return common.name().equals(RolloutSchema.ROLLOUT.name()) ? RolloutSchema.OWN_ROLLOUT : common.inherited();
     }
 
     /** @param values read with {@link #DEFAULTS}, without problems */

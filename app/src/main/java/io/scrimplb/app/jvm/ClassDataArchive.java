@@ -5,19 +5,18 @@ import static java.nio.file.StandardCopyOption.REPLACE_EXISTING;
 
 import java.io.BufferedReader;
 import java.io.IOException;
-import java.net.HttpURLConnection;
-import java.net.URI;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFilePermission;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
+import java.util.jar.JarFile;
+import java.util.zip.ZipEntry;
 
 /**
  * The program's classes as the JVM has them in memory (class data sharing, JEP 310 and 350). A process that maps this file
@@ -29,9 +28,13 @@ import java.util.regex.Pattern;
 public final class ClassDataArchive {
     private static final String PREFIX = "classes-";
     private static final String SUFFIX = ".jsa";
-    private static final Pattern URL = Pattern.compile("URL\\s+(http://\\S+)");
+    private static final String CLASS = ".class";
+    private static final String TRAINING_RUN = "io.scrimplb.app.cli.TrainingRun";
+
+    /** Name of a system property that tells a process that it was given an archive. */
+    private static final String GIVEN = "scrimp.classes-archived";
+
     private static final int LIMIT_SECONDS = 120;
-    private static final int TIMEOUT_MILLIS = 5_000;
 
     private final Path jar;
     private final Path directory;
@@ -74,9 +77,11 @@ public final class ClassDataArchive {
         try {
             Path list = work.resolve("list");
             Path made = work.resolve("archive");
-            run(true, "-Xshare:auto", "-XX:DumpLoadedClassList=" + list, "-jar", jar.toString(), "demo");
+            train(list);
+            Files.write(list, ownClasses(), StandardOpenOption.APPEND);
+            // The archive has objects too, which only G1 can write.
             run(
-                    false,
+                    "-XX:+UseG1GC",
                     "-Xshare:dump",
                     "-XX:SharedClassListFile=" + list,
                     "-XX:SharedArchiveFile=" + made,
@@ -103,28 +108,51 @@ public final class ClassDataArchive {
         }
     }
 
-    /** Runs a JVM until it ends. The demo has both roles; it gets some requests and is then told to end. */
-    private void run(boolean demo, String... arguments) throws IOException, InterruptedException {
+    /** Lists the classes that processes usually need. Tries twice, because another program may take a port that the run has chosen. */
+    private void train(Path list) throws IOException, InterruptedException {
+        String[] arguments = {
+            "-XX:TieredStopAtLevel=1",
+            "-XX:+UseSerialGC",
+            "-XX:DumpLoadedClassList=" + list,
+            // As the manifest does for 'java -jar'.
+            "--add-opens=java.base/java.nio=ALL-UNNAMED",
+            "-cp",
+            jar.toString(),
+            TRAINING_RUN
+        };
+        try {
+            run(arguments);
+        } catch (IOException first) {
+            run(arguments);
+        }
+    }
+
+    /** All classes of the program itself, so that a process never needs the jar for one of them. Those that it does not use cost nothing. */
+    private List<String> ownClasses() throws IOException {
+        try (JarFile program = new JarFile(jar.toFile())) {
+            return program.stream()
+                    .map(ZipEntry::getName)
+                    .filter(name -> name.startsWith("io/scrimplb/") && name.endsWith(CLASS))
+                    .map(name -> name.substring(0, name.length() - CLASS.length()))
+                    .toList();
+        }
+    }
+
+    /** Runs a JVM until it ends. */
+    private static void run(String... arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>();
         command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
         command.addAll(List.of("-Xmx128m", "-Xlog:disable", "-Xlog:all=error:stderr"));
-        // The archive has objects too. Only G1 can write them, but all collectors read them.
-        command.add(demo ? "-XX:TieredStopAtLevel=1" : "-XX:+UseG1GC");
         command.addAll(List.of(arguments));
         ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
         builder.environment().keySet().removeIf(key -> key.endsWith("JAVA_OPTIONS") || key.equals("JAVA_TOOL_OPTIONS"));
         Process process = builder.start();
-        // Otherwise a demo that does not start would be read for ever.
+        // Otherwise a process that hangs would be read for ever.
         CompletableFuture.delayedExecutor(LIMIT_SECONDS, TimeUnit.SECONDS).execute(process::destroyForcibly);
         String last = "";
         try (BufferedReader lines = process.inputReader()) {
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 last = line.isBlank() ? last : line.strip();
-                Matcher url = URL.matcher(line);
-                if (demo && url.find()) {
-                    request(url.group(1));
-                    process.toHandle().destroy();
-                }
             }
             if (!process.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS) || process.exitValue() != 0) {
                 throw new IOException("the JVM did not write it: " + last);
@@ -134,17 +162,10 @@ public final class ClassDataArchive {
         }
     }
 
-    /** So that the classes that forward a request are among those in use. */
-    private static void request(String url) throws IOException {
-        for (int i = 0; i < 4; i++) {
-            HttpURLConnection connection =
-                    (HttpURLConnection) URI.create(url).toURL().openConnection();
-            connection.setConnectTimeout(TIMEOUT_MILLIS);
-            connection.setReadTimeout(TIMEOUT_MILLIS);
-            try (var body = connection.getInputStream()) {
-                body.readAllBytes();
-            }
-        }
+    /** Whether this JVM has mapped such an archive. It has not if the archive does not fit. */
+    public static boolean isInUse() {
+        return Boolean.getBoolean(GIVEN)
+                && System.getProperty("java.vm.info", "").contains("sharing");
     }
 
     /**
@@ -154,6 +175,7 @@ public final class ClassDataArchive {
     public List<String> options() {
         return List.of(
                 "-XX:SharedArchiveFile=" + file,
+                "-D" + GIVEN + "=true",
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:ArchiveRelocationMode=0",
                 // Not a word if the jar was replaced and the archive was not.

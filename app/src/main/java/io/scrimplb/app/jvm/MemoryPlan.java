@@ -80,6 +80,8 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:+UseSerialGC",
                 "-Xms8m",
                 "-Xmx" + heapBytes / MB + "m",
+                // The heap grows in smaller steps. The part for new objects grows with it, and is all in use soon.
+                "-XX:MinHeapFreeRatio=20",
                 "-Xss256k",
                 "-XX:MaxDirectMemorySize=" + bufferBytes / MB + "m",
                 "-XX:TieredStopAtLevel=" + (optimizing ? 4 : 1),

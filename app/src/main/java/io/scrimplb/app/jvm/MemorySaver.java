@@ -1,10 +1,12 @@
 package io.scrimplb.app.jvm;
 
+import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import javax.management.JMException;
 import javax.management.ObjectName;
@@ -30,9 +32,12 @@ public final class MemorySaver {
      * Starts a daemon thread that saves memory from now on. Does nothing if the JVM was started with options of its own,
      * since those are somebody's decision. Call it early: the optimizing compiler takes most of its memory during the
      * start.
+     *
+     * @param limitBytes as for {@link MemoryPlan#of}
      */
-    public static void start(MemoryPlan plan) {
+    public static void start(Role role, OptionalLong limitBytes) {
         if (!hasOwnOptions(ManagementFactory.getRuntimeMXBean().getInputArguments())) {
+            MemoryPlan plan = MemoryPlan.ofThisMachine(role, limitBytes);
             Thread saving = new Thread(() -> save(plan), "scrimp-memory");
             saving.setDaemon(true);
             saving.start();

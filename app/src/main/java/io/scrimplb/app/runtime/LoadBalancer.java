@@ -135,19 +135,18 @@ public final class LoadBalancer implements RunningRole {
      * @param listen default addresses and ports for clients
      */
     public static LoadBalancer start(LoadedConfig loaded, ListenDefaults listen) throws StartException {
-        return start(loaded, listen, Inheritance.NONE, () -> {});
+        return start(loaded, listen, Inheritance.NONE, false);
     }
 
     /**
      * @param inheritance of the process that this one replaces. The load balancer closes the descriptors, also after a failure
-     * @param beforeServing runs when it has joined the cluster, before it opens ports for clients
+     * @param cold whether this JVM has forwarded nothing yet, so that it needs the {@link WarmUp}
      */
-    static LoadBalancer start(
-            LoadedConfig loaded, ListenDefaults listen, Inheritance inheritance, Runnable beforeServing)
+    static LoadBalancer start(LoadedConfig loaded, ListenDefaults listen, Inheritance inheritance, boolean cold)
             throws StartException {
         LoadBalancer made = new LoadBalancer(loaded, listen, inheritance);
         try {
-            made.start(beforeServing);
+            made.start(cold);
             return made;
         } catch (StartException | RuntimeException | Error e) {
             // An Error too: a process that is half started would neither serve nor end.
@@ -156,7 +155,7 @@ public final class LoadBalancer implements RunningRole {
         }
     }
 
-    private void start(Runnable beforeServing) throws StartException {
+    private void start(boolean cold) throws StartException {
         LoadedConfig loaded = config.loaded();
         cluster.open(loaded);
         admin = AdminAddress.start(
@@ -179,11 +178,13 @@ public final class LoadBalancer implements RunningRole {
         certificateFiles.follow(ConfigMapper.files(loaded.config().loadBalancer()));
         metrics.membership(joined::stats);
         entries.start(joined);
-        beforeServing.run();
         routing.start(joined, config, certificates.material());
         cluster.publish(loaded, metrics);
         fleet.start();
         orchestration.start(joined, metrics);
+        if (cold) {
+            WarmUp.run(proxy);
+        }
         readiness.started();
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }
@@ -191,7 +192,7 @@ public final class LoadBalancer implements RunningRole {
     /** Starts another one with the present configuration, after {@link #release}. */
     LoadBalancer startAgain(Inheritance inheritance) throws StartException {
         routing.restore();
-        return start(config.loaded(), listen, inheritance, () -> {});
+        return start(config.loaded(), listen, inheritance, false);
     }
 
     /** The reasons why clients should not be sent here yet; empty if they can be. */

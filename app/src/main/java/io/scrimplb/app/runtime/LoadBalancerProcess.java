@@ -75,7 +75,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 ConfigMapper.state(config.config().loadBalancer().tls()));
         Optional<RunningProcess> before = replaces ? find(state) : Optional.empty();
         LoadBalancer started =
-                before.isPresent() ? replace(config, before.get(), lifecycle) : start(config, Inheritance.NONE);
+                before.isPresent() ? replace(config, before.get(), lifecycle) : start(config, Inheritance.NONE, true);
         LoadBalancerProcess process = new LoadBalancerProcess(state, lifecycle, started);
         try (HandoverServer server = HandoverServer.open(state, Version.current(), process)) {
             ServiceManager.ready(System.getenv());
@@ -84,7 +84,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         process.awaitRetired();
     }
 
-    private static LoadBalancer start(LoadedConfig config, Inheritance inheritance) throws StartException {
+    private static LoadBalancer start(LoadedConfig config, Inheritance inheritance, boolean cold)
+            throws StartException {
         Set<Integer> ports = inheritance.sockets().keySet().stream()
                 .map(InetSocketAddress::getPort)
                 .collect(Collectors.toSet());
@@ -95,8 +96,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                         : ListenDefaults.ofThisMachine(
                                 config.config().loadBalancer().tls(), ports),
                 inheritance,
-                // A replacement has had its rehearsal.
-                inheritance.equals(Inheritance.NONE) ? EarlyWarmUp.begin(config) : () -> {});
+                cold && !config.onlyOrchestrator());
     }
 
     private static Optional<RunningProcess> find(StateDirectory state) throws StartException {
@@ -143,7 +143,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             throws StartException, HandoverException {
         LoadBalancer next;
         try {
-            next = start(config, inheritance);
+            // It has had its rehearsal.
+            next = start(config, inheritance, false);
         } catch (StartException | RuntimeException | Error e) {
             before.abort(String.valueOf(e.getMessage()));
             throw e;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.app.jvm.ClassDataArchive;
 import java.io.File;
 import java.io.IOException;
 import java.util.List;
@@ -49,7 +50,10 @@ final class ProgramClasses {
         File jar = new File(System.getProperty("java.class.path", ""));
         if (jar.isFile()) {
             ClassLoader loader = ProgramClasses.class.getClassLoader();
-            load(jar, loader, role instanceof Backend ? OF_LOAD_BALANCERS : List.of());
+            // An archive has them all, and stays as it is.
+            if (!ClassDataArchive.isInUse()) {
+                load(jar, loader, role instanceof Backend ? OF_LOAD_BALANCERS : List.of());
+            }
             LATE.forEach(name -> load(name, loader));
         }
     }

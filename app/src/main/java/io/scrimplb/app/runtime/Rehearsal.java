@@ -1,6 +1,6 @@
 package io.scrimplb.app.runtime;
 
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.api.LogLevel;
 import io.scrimplb.app.certificates.Pem;
@@ -11,9 +11,11 @@ import io.scrimplb.app.config.LoadRequest;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.Overrides;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import java.io.IOException;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -28,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 import javax.net.SocketFactory;
 import javax.net.ssl.SSLContext;
@@ -42,16 +45,15 @@ import org.slf4j.event.Level;
  * compiled the code that the real one needs. So that one starts in a fraction of the time, and its first clients do not wait. Logs
  * nothing.
  */
-final class Rehearsal implements AutoCloseable {
+public final class Rehearsal implements AutoCloseable {
     private static final int REQUESTS = 1_200;
     /** Fewer requests on a slow machine, where the running load balancer needs the processor. */
     private static final long LIMIT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     private static final int TIMEOUT_MILLIS = 5_000;
+    private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
     private static final Duration QUIET = Duration.ofMinutes(1);
     private static final String HOST = "localhost";
-    private static final byte[] REQUEST =
-            ("GET / HTTP/1.1\r\nHost: " + HOST + "\r\nConnection: close\r\n\r\n").getBytes(StandardCharsets.US_ASCII);
     private static final byte[] RESPONSE =
             "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok".getBytes(StandardCharsets.US_ASCII);
 
@@ -72,7 +74,7 @@ final class Rehearsal implements AutoCloseable {
         LogLevel level = new LogLevel();
         level.set(Level.ERROR, QUIET);
         try (Rehearsal rehearsal = new Rehearsal(tls)) {
-            rehearsal.run();
+            rehearsal.run(REQUESTS, false);
         } catch (IOException | GeneralSecurityException | ConfigException | StartException | RuntimeException e) {
             log.debug("the rehearsal failed", e);
         } finally {
@@ -80,24 +82,69 @@ final class Rehearsal implements AutoCloseable {
         }
     }
 
-    private void run() throws IOException, GeneralSecurityException, ConfigException, StartException {
+    /**
+     * Only loads the classes, for an archive of them. Also those of a cluster with a secret, of a backend in it, and of the metrics.
+     *
+     * @throws IOException also if another program took a port first
+     */
+    public static void loadClasses() throws IOException, GeneralSecurityException, ConfigException, StartException {
+        try (Rehearsal rehearsal = new Rehearsal(true)) {
+            rehearsal.run(2, true);
+        }
+    }
+
+    private void run(int requests, boolean whole)
+            throws IOException, GeneralSecurityException, ConfigException, StartException {
         Thread answering = new Thread(this::answer, "scrimp-rehearsal");
         answering.setDaemon(true);
         answering.start();
         InetAddress loopback = InetAddress.getLoopbackAddress();
         int port = freePort(loopback);
-        try (LoadBalancer loadBalancer =
-                LoadBalancer.start(config(port), new ListenDefaults(loopback, tls ? freePort(loopback) : port, port))) {
+        ObjectNode cluster = cluster(whole);
+        try (LoadBalancer loadBalancer = LoadBalancer.start(
+                loadBalancer(cluster.deepCopy(), port),
+                new ListenDefaults(loopback, tls ? freePort(loopback) : port, port))) {
             SocketFactory sockets = tls ? trustingAll().getSocketFactory() : SocketFactory.getDefault();
             long end = System.nanoTime() + LIMIT_NANOS;
-            for (int i = 0; i < REQUESTS && System.nanoTime() - end < 0; i++) {
-                try (Socket client = sockets.createSocket(loopback, port)) {
-                    client.setSoTimeout(TIMEOUT_MILLIS);
-                    client.getOutputStream().write(REQUEST);
-                    client.getInputStream().readAllBytes();
-                }
+            for (int i = 0; i < requests && System.nanoTime() - end < 0; i++) {
+                ask(sockets.createSocket(loopback, port), "/");
+            }
+            if (whole) {
+                loadBalancer.proxy().warmUp(Duration.ofMillis(100));
+                join(loadBalancer, cluster, port);
             }
             loadBalancer.release();
+        }
+    }
+
+    /** Lets a backend join, and asks the load balancer what its monitoring would. */
+    private void join(LoadBalancer loadBalancer, ObjectNode config, int port)
+            throws IOException, ConfigException, StartException {
+        config.putObject("backend-config")
+                .putArray("applications")
+                .addObject()
+                .put("name", "announced")
+                .put("listen-port", port)
+                .put("domains", "announced." + HOST)
+                .put("application-port", application.getLocalPort());
+        try (Backend backend = Backend.start(load(config, Role.BACKEND))) {
+            long end = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
+            while (loadBalancer.status().registry().served() < 2 && System.nanoTime() - end < 0) {
+                LockSupport.parkNanos(POLL_NANOS);
+            }
+            InetSocketAddress admin = loadBalancer.adminAddress().orElseThrow();
+            for (String path : List.of("/readyz", "/metrics", "/api/v1/status")) {
+                ask(new Socket(admin.getAddress(), admin.getPort()), path);
+            }
+        }
+    }
+
+    private static void ask(Socket server, String path) throws IOException {
+        try (server) {
+            server.setSoTimeout(TIMEOUT_MILLIS);
+            String request = "GET " + path + " HTTP/1.1\r\nHost: " + HOST + "\r\nConnection: close\r\n\r\n";
+            server.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
+            server.getInputStream().readAllBytes();
         }
     }
 
@@ -107,13 +154,17 @@ final class Rehearsal implements AutoCloseable {
         }
     }
 
-    private LoadedConfig config(int port) throws IOException, ConfigException {
-        JsonMapper json = new JsonMapper();
-        ObjectNode config = json.createObjectNode();
+    /** The settings that all members share. */
+    private ObjectNode cluster(boolean secured) {
+        ObjectNode config = JsonNodeFactory.instance.objectNode();
         config.put("bind-address", "127.0.0.1").put("port", 0).put("admin-address", "127.0.0.1:0");
         config.put("cluster-name", "scrimp-rehearsal").put("provider", "file");
         config.putObject("provider-config")
                 .put("path", directory.resolve("seeds.json").toString());
+        return secured ? config.put("cluster-secret", ClusterSecret.generate().reveal()) : config;
+    }
+
+    private LoadedConfig loadBalancer(ObjectNode config, int port) throws IOException, ConfigException {
         ObjectNode own = config.putObject("load-balancer-config");
         own.put("state-dir", directory.resolve("state").toString());
         own.putArray("static-backends")
@@ -134,10 +185,13 @@ final class Rehearsal implements AutoCloseable {
                     Files.writeString(directory.resolve("key.pem"), Pem.of(certificate.key()))
                             .toString());
         }
-        Path file = directory.resolve("lb.json");
-        json.writeValue(file.toFile(), config);
+        return load(config, Role.LOAD_BALANCER);
+    }
+
+    private LoadedConfig load(ObjectNode config, Role role) throws IOException, ConfigException {
+        Path file = Files.writeString(directory.resolve(role + ".json"), config.toString());
         return new ConfigLoader(Map.of(), List.of())
-                .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
+                .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 
     /** The only server is the one that this class starts. */

@@ -1,8 +1,6 @@
 package io.scrimplb.app.runtime;
 
-import io.scrimplb.app.config.LoadedConfig;
-import io.scrimplb.proxy.ProxyOptions;
-import io.scrimplb.proxy.RequestWarmUp;
+import io.scrimplb.proxy.ProxyServer;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
@@ -10,44 +8,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warms up the way of a request while the load balancer starts. The start waits for the cluster some of the time, so that this costs
- * little of it.
+ * Warms up the way of a request, after a load balancer has opened its ports and before it is ready. So a client that cannot wait is served,
+ * if slowly, and those that are sent by {@code /readyz} find the code loaded and compiled.
  */
-final class EarlyWarmUp {
-    /** A slow machine has to serve clients before it is warm. Most of the gain comes early, when the classes are loaded. */
-    private static final long LIMIT_MILLIS = 500;
+final class WarmUp {
+    /** A slow machine has to be ready before it is warm. Most of the gain comes early, when the classes are loaded. */
+    private static final long LIMIT_MILLIS = 1_000;
 
     /** Name of a system property for another limit. 0 for none of it, which saves time in tests. */
     private static final String LIMIT = "scrimp.warm-up.limit-millis";
 
-    private static final Logger log = LoggerFactory.getLogger(EarlyWarmUp.class);
+    private static final Logger log = LoggerFactory.getLogger(WarmUp.class);
 
-    private EarlyWarmUp() {}
+    private WarmUp() {}
 
-    /** Begins on a thread of its own. Returns a function that waits for the end. A failure has no consequences. */
-    static Runnable begin(LoadedConfig config) {
+    /** Blocks until it is done, at most for the limit. A failure has no consequences. */
+    static void run(ProxyServer proxy) {
         long limitMillis = Long.getLong(LIMIT, LIMIT_MILLIS);
         if (limitMillis <= 0) {
-            return () -> {};
+            return;
         }
-        ProxyOptions options = ProxyOptions.defaults()
-                .withTransport(config.config().loadBalancer().transport());
-        Thread thread = new Thread(() -> run(options, Duration.ofMillis(limitMillis)), "scrimp-warm-up");
+        Thread thread = new Thread(() -> run(proxy, Duration.ofMillis(limitMillis)), "scrimp-warm-up");
         thread.setDaemon(true);
         thread.start();
-        return () -> {
-            try {
-                thread.join(limitMillis);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-            }
-        };
+        try {
+            thread.join(limitMillis);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
-    private static void run(ProxyOptions options, Duration limit) {
+    private static void run(ProxyServer proxy, Duration limit) {
         long begun = System.nanoTime();
         try {
-            int answered = RequestWarmUp.run(options, limit);
+            int answered = proxy.warmUp(limit);
+            // What the start has left behind. Otherwise the first collections would copy it while clients wait.
+            System.gc();
             log.debug(
                     "warmed up by {} requests in {} ms",
                     answered,

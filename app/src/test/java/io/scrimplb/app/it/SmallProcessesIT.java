@@ -24,6 +24,9 @@ class SmallProcessesIT {
 
     private static final int MOST_OF_A_LOAD_BALANCER = 6_800;
 
+    /** The JVM does not archive some classes of picocli, which are compiled for Java 5. */
+    private static final int MOST_FROM_THE_JAR = 100;
+
     @RegisterExtension
     final Rig rig = new Rig();
 
@@ -62,7 +65,31 @@ class SmallProcessesIT {
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.")
                         && !name.matches("io\\.scrimplb\\.proxy\\.((spec|transport|telemetry)\\.|ProxyOptions).*"))
                 .noneMatch(name -> name.startsWith("com.fasterxml.jackson.databind.ser.std"));
-        assertThat(ofBalancer).hasSizeBetween(1_000, MOST_OF_A_LOAD_BALANCER);
+        assertThat(ofBalancer)
+                .hasSizeBetween(1_000, MOST_OF_A_LOAD_BALANCER)
+                .doesNotContain("org.jgroups.protocols.AuthHeader");
+        for (Path log : List.of(backendClasses, balancerClasses)) {
+            assertThat(Files.readAllLines(log))
+                    .filteredOn(line -> line.contains("source: file:"))
+                    .as("classes from the jar")
+                    .hasSizeLessThan(MOST_FROM_THE_JAR)
+                    .noneMatch(line -> line.startsWith("io.scrimplb."));
+        }
+    }
+
+    @Test
+    void aLoadBalancerOpensItsPortsFirstAndIsReadyWhenItIsWarm() throws Exception {
+        Scrimp balancer = new Site(rig, directory)
+                .balancer(
+                        config -> {},
+                        Rig.smallJvmWith(
+                                "-Dscrimp.warm-up.limit-millis=50000",
+                                "-Dorg.slf4j.simpleLogger.log.io.scrimplb.app.runtime.WarmUp=debug"))
+                .process();
+        balancer.awaitLog("load balancer ready");
+
+        assertThat(String.join("\n", balancer.stderr()))
+                .containsSubsequence("listening on", "warmed up by 1200 requests", "load balancer ready");
     }
 
     @Test

@@ -227,6 +227,11 @@ public final class Loop {
         shedding = step;
     }
 
+    /** What each sweep does during {@link #shed}, as if it were that time. On this loop's thread. */
+    public void shedAt(Shedding step, long nowNanos) {
+        forEachSwept(one -> one.shed(step, nowNanos));
+    }
+
     /**
      * After a pause of this thread, the sweep is overdue, and answers that came in time still wait in the kernel. The sweep would blame their
      * senders. Netty polls the sockets once before it runs a task that is scheduled now.
@@ -259,7 +264,7 @@ public final class Loop {
             stalled.check(now);
             Shedding step = shedding;
             if (step != Shedding.NONE) {
-                forEachSwept(one -> one.shed(step, now));
+                shedAt(step, now);
             }
         } catch (OutOfMemoryError e) {
             // An exception would end the schedule in Netty, and no deadline would be kept any more.

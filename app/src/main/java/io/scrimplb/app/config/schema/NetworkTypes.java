@@ -182,7 +182,9 @@ public final class NetworkTypes {
             name = name.substring(0, name.length() - 1);
         }
         try {
-            name = IDN.toASCII(name, IDN.ALLOW_UNASSIGNED).toLowerCase(Locale.ROOT);
+            // Most names need no conversion, whose tables take long to load.
+            name = (HOST.matcher(name).matches() ? name : IDN.toASCII(name, IDN.ALLOW_UNASSIGNED))
+                    .toLowerCase(Locale.ROOT);
         } catch (IllegalArgumentException bad) {
             name = "";
         }

@@ -1,0 +1,43 @@
+package io.scrimplb.app.cli;
+
+import io.scrimplb.app.config.ConfigException;
+import io.scrimplb.app.demo.Demo;
+import io.scrimplb.app.runtime.Rehearsal;
+import io.scrimplb.app.runtime.StartException;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.Writer;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Does once what processes usually do, and ends. The classes that the JVM has loaded by then go into the {@link
+ * io.scrimplb.app.jvm.ClassDataArchive}. Listens on loopback only, and reads no configuration of this machine.
+ */
+public final class TrainingRun {
+    private TrainingRun() {}
+
+    public static void main(String[] unused) {
+        Main.setDefaults();
+        try {
+            run();
+        } catch (IOException | GeneralSecurityException | ConfigException | StartException | RuntimeException e) {
+            System.err.println(CommandSpecs.oneLine(e));
+            System.exit(ExitCode.FAILURE);
+        }
+        System.exit(ExitCode.OK);
+    }
+
+    private static void run() throws IOException, GeneralSecurityException, ConfigException, StartException {
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        DefaultRoleRunner roles = new DefaultRoleRunner(nowhere);
+        ScrimpProgram program = new ScrimpProgram(roles, Map.of(), List.of(), nowhere, nowhere, () -> false);
+        program.run("jvm-options", "lb");
+        program.run("lb", "--version");
+        program.run("backend", "--version");
+        roles.prepare();
+        Demo.start(nowhere).close();
+        Rehearsal.loadClasses();
+    }
+}
