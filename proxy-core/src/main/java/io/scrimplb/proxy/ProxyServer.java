@@ -72,7 +72,10 @@ public final class ProxyServer implements AutoCloseable {
     private volatile long swaps;
     private boolean closed;
 
-    private volatile boolean sheddingRehearsed;
+    /** Guards the next field. Not the lock of the proxy, which must take new routes during a rehearsal. */
+    private final Object rehearsing = new Object();
+
+    private boolean sheddingRehearsed;
 
     private ProxyServer(ProxyOptions options) {
         loops = EventLoops.start(options.socketApis(), options.eventLoops());
@@ -308,19 +311,25 @@ public final class ProxyServer implements AutoCloseable {
 
     /**
      * Runs the code for {@link #shed} once, so that its classes are loaded before the heap is full. To be called soon after the
-     * start. Blocks for about a second.
+     * start. Ends the shedding that goes on. Blocks for a fraction of a second.
      */
     public void rehearseShedding() throws IOException {
         shed(Shedding.NONE);
-        if (!sheddingRehearsed) {
-            SheddingWarmUp.run(loops.api(), tls);
-            sheddingRehearsed = true;
+        rehearseSheddingOnce();
+    }
+
+    private void rehearseSheddingOnce() throws IOException {
+        synchronized (rehearsing) {
+            if (!sheddingRehearsed) {
+                SheddingWarmUp.run(loops.api(), tls);
+                sheddingRehearsed = true;
+            }
         }
     }
 
     /**
-     * Makes the JVM load and compile the code that clients need, and does {@link #rehearseShedding}, which would otherwise delay the first
-     * of them. Blocks. Has no effect on clients, metrics and logs.
+     * Makes the JVM load and compile the code that clients need, and that of {@link #rehearseShedding}, which would otherwise delay the
+     * first of them. Blocks. Has no effect on clients, metrics and logs.
      *
      * @param limit longest time for the requests that it sends
      * @return number of requests that were answered
@@ -328,7 +337,7 @@ public final class ProxyServer implements AutoCloseable {
      */
     public int warmUp(Duration limit) throws IOException {
         int answered = RequestWarmUp.run(loops.api(), tls, limit);
-        rehearseShedding();
+        rehearseSheddingOnce();
         return answered;
     }
 

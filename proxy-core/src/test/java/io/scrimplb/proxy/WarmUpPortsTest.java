@@ -25,14 +25,19 @@ class WarmUpPortsTest {
     @Test
     void sheddingLeavesNoSocketOpen() throws Exception {
         assumeTrue(Files.isDirectory(DESCRIPTORS));
+        // The first one may load libraries.
+        rehearse();
+        long before = open();
+        for (int i = 0; i < 3; i++) {
+            rehearse();
+        }
+        await().atMost(Duration.ofSeconds(30)).until(() -> open() <= before);
+    }
+
+    /** Each proxy does it only once. */
+    private static void rehearse() throws IOException {
         try (ProxyServer proxy = ProxyServer.create(ProxyOptions.defaults())) {
-            // The first one may load libraries.
             proxy.rehearseShedding();
-            long before = open();
-            for (int i = 0; i < 3; i++) {
-                proxy.rehearseShedding();
-            }
-            await().atMost(Duration.ofSeconds(30)).until(() -> open() <= before);
         }
     }
 }

@@ -22,7 +22,7 @@ final class WarmUp {
 
     private WarmUp() {}
 
-    /** Blocks until it is done, at most for the limit. A failure has no consequences. */
+    /** Blocks until it is done, at most for the limit and one garbage collection. A failure has no consequences. */
     static void run(ProxyServer proxy) {
         long limitMillis = Long.getLong(LIMIT, LIMIT_MILLIS);
         if (limitMillis <= 0) {
@@ -36,14 +36,16 @@ final class WarmUp {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+        // What the start has left behind. Otherwise the first collections would copy it while clients wait. Not on the
+        // other thread,
+        // which may end when the load balancer is ready already.
+        System.gc();
     }
 
     private static void run(ProxyServer proxy, Duration limit) {
         long begun = System.nanoTime();
         try {
             int answered = proxy.warmUp(limit);
-            // What the start has left behind. Otherwise the first collections would copy it while clients wait.
-            System.gc();
             log.debug(
                     "warmed up by {} requests in {} ms",
                     answered,
