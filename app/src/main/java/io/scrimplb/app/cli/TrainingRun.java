@@ -13,7 +13,7 @@ import java.util.Map;
 
 /**
  * Does once what processes usually do, and ends. The classes that the JVM has loaded by then go into the {@link
- * io.scrimplb.app.jvm.ClassDataArchive}. Listens on loopback only, and reads no configuration of this machine.
+ * io.scrimplb.app.jvm.ClassDataArchive}. Listens only on loopback ports that the kernel chooses, and reads no configuration of this machine.
  */
 public final class TrainingRun {
     private TrainingRun() {}
@@ -37,7 +37,7 @@ public final class TrainingRun {
         program.run("lb", "--version");
         program.run("backend", "--version");
         roles.prepare();
-        Demo.start(nowhere).close();
+        Demo.startOnAnyPorts(nowhere).close();
         Rehearsal.loadClasses();
     }
 }

@@ -34,6 +34,7 @@ import java.util.concurrent.locks.LockSupport;
  * announce one application. All run in this process and on the loopback address.
  */
 public final class Demo implements RunningRole {
+    private static final int ANY_PORT = 0;
     private static final int FIRST_PORT = 8080;
     private static final int LAST_PORT = 8099;
     private static final int ADMIN_PORT = 9494;
@@ -43,29 +44,39 @@ public final class Demo implements RunningRole {
 
     private final List<AutoCloseable> parts = new ArrayList<>();
     private final int port;
+    private final int adminPort;
     private final Path directory;
     private String adminUrl = "";
 
-    private Demo(int port, Path directory) {
+    private Demo(int port, int adminPort, Path directory) {
         this.port = port;
+        this.adminPort = adminPort;
         this.directory = directory;
     }
 
     /** Starts everything and prints how to try it. */
     public static Demo start(PrintWriter out) throws StartException {
-        return start(FIRST_PORT, out);
+        return start(FIRST_PORT, ADMIN_PORT, out);
     }
 
-    private static Demo start(int firstPort, PrintWriter out) throws StartException {
+    /** As {@link #start}, but leaves the usual ports to the programs of this machine, which may start at any moment. */
+    public static Demo startOnAnyPorts(PrintWriter out) throws StartException {
+        return start(ANY_PORT, ANY_PORT, out);
+    }
+
+    private static Demo start(int firstPort, int adminPort, PrintWriter out) throws StartException {
         try {
-            Demo demo = new Demo(freePort(firstPort, LAST_PORT), Files.createTempDirectory("scrimp-demo"));
+            Demo demo = new Demo(
+                    freePort(firstPort, LAST_PORT),
+                    freePort(adminPort, adminPort),
+                    Files.createTempDirectory("scrimp-demo"));
             try {
                 demo.start();
             } catch (StartException e) {
                 demo.close();
-                if (e.kind() == StartException.Kind.PORT && firstPort < LAST_PORT) {
+                if (e.kind() == StartException.Kind.PORT && firstPort != ANY_PORT && firstPort < LAST_PORT) {
                     // Another program was quicker, such as a second demo.
-                    return start(firstPort + 1, out);
+                    return start(firstPort + 1, adminPort, out);
                 }
                 throw e;
             } catch (IOException | ConfigException | RuntimeException e) {
@@ -83,7 +94,7 @@ public final class Demo implements RunningRole {
         InetAddress loopback = InetAddress.getLoopbackAddress();
         ObjectMapper json = new ObjectMapper();
         ObjectNode config = common(json, loopback);
-        config.put("admin-address", loopback.getHostAddress() + ":" + freePort(ADMIN_PORT, ADMIN_PORT));
+        config.put("admin-address", loopback.getHostAddress() + ":" + adminPort);
         config.putObject("load-balancer-config")
                 .put("balance", "round-robin")
                 // Of its own, or it would look for the backends of the last demo.
@@ -172,7 +183,7 @@ public final class Demo implements RunningRole {
     }
 
     private static int freePort(int first, int last) throws IOException {
-        for (int candidate = first; candidate <= last; candidate++) {
+        for (int candidate = first; candidate != ANY_PORT && candidate <= last; candidate++) {
             try (ServerSocket probe = new ServerSocket()) {
                 probe.setReuseAddress(true);
                 probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), candidate));
