@@ -38,6 +38,7 @@ public final class Lifecycle {
     private final Semaphore changes = new Semaphore(0);
 
     private final AtomicBoolean ending = new AtomicBoolean();
+    private final AtomicBoolean reloadWanted = new AtomicBoolean();
     private final List<String> ignored = new ArrayList<>();
     private volatile boolean over;
     private volatile @Nullable RunningRole running;
@@ -97,10 +98,15 @@ public final class Lifecycle {
         return Objects.requireNonNullElse(running, first);
     }
 
-    /** Does nothing while the role starts, since it reads its configuration anyway. */
+    /** While the role starts, this is done afterwards: it may have read its configuration, and serve clients already. */
     private void reload() {
+        reloadWanted.set(true);
+        reloadIfWanted();
+    }
+
+    private void reloadIfWanted() {
         RunningRole role = running;
-        if (role != null) {
+        if (role != null && reloadWanted.getAndSet(false)) {
             Thread reloading = new Thread(role::reload, "scrimp-reload");
             reloading.setDaemon(true);
             reloading.start();
@@ -110,6 +116,7 @@ public final class Lifecycle {
     /** Waits for a signal, then drains and closes the role. Meanwhile a {@link Watchdog} checks that it serves. */
     public void await(RunningRole role) {
         running = role;
+        reloadIfWanted();
         if (!ignored.isEmpty()) {
             log.info("this process was started with nohup or in the background: {}", String.join("; ", ignored));
         }

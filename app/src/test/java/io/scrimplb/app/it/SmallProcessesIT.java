@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -79,9 +80,10 @@ class SmallProcessesIT {
 
     @Test
     void aLoadBalancerOpensItsPortsFirstAndIsReadyWhenItIsWarm() throws Exception {
+        int port = Ports.listen();
         Scrimp balancer = new Site(rig, directory)
                 .balancer(
-                        config -> {},
+                        config -> listenOn(config, port),
                         Rig.smallJvmWith(
                                 "-Dscrimp.warm-up.limit-millis=50000",
                                 "-Dorg.slf4j.simpleLogger.log.io.scrimplb.app.runtime.WarmUp=debug"))
@@ -90,6 +92,32 @@ class SmallProcessesIT {
 
         assertThat(String.join("\n", balancer.stderr()))
                 .containsSubsequence("listening on", "warmed up by 1200 requests", "load balancer ready");
+    }
+
+    @Test
+    void aReloadDuringTheWarmUpIsNotLost() throws Exception {
+        Site site = new Site(rig, directory);
+        ObjectNode config = site.member(Ports.any());
+        listenOn(config, Ports.listen());
+        Path file = site.write("lb.json", config);
+        Scrimp balancer = rig.scrimp("lb", "-c", file.toString())
+                .jvm(Rig.smallJvmWith("-Dscrimp.warm-up.limit-millis=50000"))
+                .start();
+        balancer.awaitLog("listening on");
+
+        balancer.signal("USR1");
+
+        balancer.awaitLog("configuration reloaded");
+    }
+
+    /** The default port may belong to another process. */
+    private static void listenOn(ObjectNode config, int port) {
+        config.putObject("load-balancer-config")
+                .putArray("static-backends")
+                .addObject()
+                .put("name", "unused")
+                .put("addresses", "127.0.0.1:9")
+                .put("listen-port", port);
     }
 
     @Test
