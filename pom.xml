@@ -431,7 +431,7 @@
             <argLine>${scrimp.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- They wait for other processes most of the time. Each takes ports of its own. -->
-            <forkCount>3</forkCount>
+            <forkCount>4</forkCount>
             <excludedGroups>${scrimp.test.without}</excludedGroups>
             <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>

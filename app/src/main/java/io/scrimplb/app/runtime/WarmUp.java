@@ -36,9 +36,8 @@ final class WarmUp {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        // What the start has left behind. Otherwise the first collections would copy it while clients wait. Not on the
-        // other thread,
-        // which may end when the load balancer is ready already.
+        // What the start has left behind. Otherwise the first collections would copy it while clients wait.
+        // Not on the other thread, which may end when the load balancer is ready already.
         System.gc();
     }
 

@@ -12,12 +12,12 @@ final class Ports {
     /** Inside what a load balancer lets backends open by default, above what the demo takes. */
     private static final int FIRST = 8100;
 
-    /** A build runs this many processes with tests at a time (forkCount of Failsafe). Each takes every third port. */
-    private static final int PROCESSES = 3;
+    /** A build runs this many processes with tests at a time (forkCount of Failsafe). Each takes every fourth port. */
+    private static final int PROCESSES = 4;
 
     private static final int OWN = FIRST + Integer.getInteger("scrimp.test.fork", 0) % PROCESSES;
 
-    private static final int COUNT = 296;
+    private static final int COUNT = 222;
     /** Another build at the same time starts elsewhere. */
     private static final AtomicInteger NEXT =
             new AtomicInteger((int) (ProcessHandle.current().pid() * 37 % COUNT));
