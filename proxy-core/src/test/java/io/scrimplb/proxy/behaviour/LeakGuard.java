@@ -6,8 +6,13 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.util.ResourceLeakDetector;
 import io.netty.util.ResourceLeakDetectorFactory;
+import io.netty.util.ResourceLeakTracker;
+import java.lang.ref.WeakReference;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -27,6 +32,9 @@ public final class LeakGuard implements AfterAllCallback {
 
     private static final List<String> LEAKS = new CopyOnWriteArrayList<>();
 
+    /** What is tracked and not released yet. Only these can be leaks. */
+    private static final Set<Unreleased<?>> UNRELEASED = ConcurrentHashMap.newKeySet();
+
     public LeakGuard() {
         if (!(ResourceLeakDetectorFactory.instance() instanceof RecordingFactory)) {
             ResourceLeakDetectorFactory.setResourceLeakDetectorFactory(new RecordingFactory());
@@ -43,14 +51,52 @@ public final class LeakGuard implements AfterAllCallback {
 
     /** Returns the leaks since the last call. */
     public static List<String> collect() {
-        for (int round = 0; round < ROUNDS; round++) {
+        // Most classes release everything, and a full collection takes longer than many of them.
+        for (int round = 0; round < ROUNDS && !UNRELEASED.isEmpty(); round++) {
             System.gc();
             ByteBuf probe = UnpooledByteBufAllocator.DEFAULT.directBuffer(1);
             probe.release();
         }
+        UNRELEASED.removeIf(one -> one.refersTo(null) || one.isConstant());
         List<String> found = List.copyOf(LEAKS);
         LEAKS.removeAll(found);
         return found;
+    }
+
+    /** Netty's tracker of one resource, which is in {@link #UNRELEASED} until the resource is released. */
+    private static final class Unreleased<T> extends WeakReference<T> implements ResourceLeakTracker<T> {
+        private final ResourceLeakTracker<T> tracker;
+
+        private Unreleased(T resource, ResourceLeakTracker<T> tracker) {
+            super(resource);
+            this.tracker = tracker;
+        }
+
+        /** Such as Netty's HTTP/2 preface, which stays for ever. Netty still tracks it, but it is no reason for a collection. */
+        private boolean isConstant() {
+            return tracker.toString().contains(".<clinit>(");
+        }
+
+        @Override
+        public void record() {
+            tracker.record();
+        }
+
+        @Override
+        public void record(Object hint) {
+            tracker.record(hint);
+        }
+
+        @Override
+        public boolean close(T resource) {
+            UNRELEASED.remove(this);
+            return tracker.close(resource);
+        }
+
+        @Override
+        public @Nullable Throwable getCloseStackTraceIfAny() {
+            return tracker.getCloseStackTraceIfAny();
+        }
     }
 
     private static final class RecordingFactory extends ResourceLeakDetectorFactory {
@@ -68,8 +114,30 @@ public final class LeakGuard implements AfterAllCallback {
     }
 
     private static final class RecordingDetector<T> extends ResourceLeakDetector<T> {
+        private final boolean ignored;
+
         private RecordingDetector(Class<T> resource, int samplingInterval) {
             super(resource, samplingInterval);
+            ignored = resource.getSimpleName().equals(CACHED_BY_NETTY);
+        }
+
+        @Override
+        public @Nullable ResourceLeakTracker<T> track(T resource) {
+            return noted(resource, super.track(resource));
+        }
+
+        @Override
+        public @Nullable ResourceLeakTracker<T> trackForcibly(T resource) {
+            return noted(resource, super.trackForcibly(resource));
+        }
+
+        private @Nullable ResourceLeakTracker<T> noted(T resource, @Nullable ResourceLeakTracker<T> tracker) {
+            if (tracker == null || ignored) {
+                return tracker;
+            }
+            Unreleased<T> unreleased = new Unreleased<>(resource, tracker);
+            UNRELEASED.add(unreleased);
+            return unreleased;
         }
 
         @Override
