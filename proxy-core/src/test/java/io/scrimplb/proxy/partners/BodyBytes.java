@@ -3,9 +3,7 @@ package io.scrimplb.proxy.partners;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.lang.invoke.MethodHandles;
-import java.lang.invoke.VarHandle;
-import java.nio.ByteOrder;
+import java.util.SplittableRandom;
 import java.util.function.LongConsumer;
 import java.util.zip.CRC32;
 
@@ -19,7 +17,18 @@ public final class BodyBytes {
 
     private static final int PIECE = 32 * 1024;
 
-    private static final VarHandle WORDS = MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
+    /**
+     * A body is made of stretches of this length. Each begins with a number of its own and goes on with a part of {@link #NOISE}
+     * that this number chooses. Computing every byte would take longer than the proxy needs to forward it.
+     */
+    private static final int STRETCH = 1024;
+
+    private static final int NOISE_BITS = 18;
+    private static final byte[] NOISE = new byte[(1 << NOISE_BITS) + STRETCH];
+
+    static {
+        new SplittableRandom(1).nextBytes(NOISE);
+    }
 
     private BodyBytes() {}
 
@@ -83,21 +92,18 @@ public final class BodyBytes {
         return Long.toHexString(digest.getValue());
     }
 
-    /** @param offset position of the piece in the body, a multiple of 8 */
+    /** @param offset position of the piece in the body, a multiple of {@link #STRETCH} */
     private static void fill(byte[] piece, int count, long seed, long offset) {
-        // Mixes seed and position (splitmix64), so that a lost or repeated piece changes the checksum.
-        for (int at = 0; at < count; at += Long.BYTES) {
+        for (int at = 0; at < count; at += STRETCH) {
+            // Mixes seed and position (splitmix64), so that a lost or repeated piece changes the checksum.
             long z = seed + (offset + at) / Long.BYTES * 0x9E3779B97F4A7C15L;
             z = (z ^ (z >>> 30)) * 0xBF58476D1CE4E5B9L;
             z = (z ^ (z >>> 27)) * 0x94D049BB133111EBL;
             z ^= z >>> 31;
-            if (count - at >= Long.BYTES) {
-                WORDS.set(piece, at, z);
-            } else {
-                for (int last = at; last < count; last++) {
-                    piece[last] = (byte) z;
-                    z >>>= Byte.SIZE;
-                }
+            int length = Math.min(STRETCH, count - at);
+            System.arraycopy(NOISE, (int) (z >>> (Long.SIZE - NOISE_BITS)), piece, at, length);
+            for (int i = 0; i < Math.min(Long.BYTES, length); i++) {
+                piece[at + i] = (byte) (z >>> (i * Byte.SIZE));
             }
         }
     }

@@ -141,7 +141,8 @@ public final class TestAuthority {
 
     private SSLContext context(CertificateSpec shown) {
         try {
-            KeyStore store = KeyStore.getInstance("PKCS12");
+            // PKCS12 would stretch the empty password, twice for each key.
+            KeyStore store = KeyStore.getInstance("JKS");
             store.load(null, null);
             store.setCertificateEntry("authority", certificate);
             TrustManagerFactory trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
