@@ -11,6 +11,7 @@ import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.SpecValidator;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -40,9 +41,8 @@ final class OfferValidator {
     private static final int MIN_WEIGHT = 1;
     static final int MAX_WEIGHT = 1_000;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
-    private static final Pattern DOMAIN = Pattern.compile(
-            "\\*|(?=.{1,253}$)(\\*\\.)?[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*"
-                    + "|\\[[0-9a-f:.]{2,45}]");
+    private static final int MAX_DOMAIN_LENGTH = 253;
+    private static final Pattern IPV6_DOMAIN = Pattern.compile("\\[[0-9a-f:.]{2,45}]");
     private static final Pattern PATH = Pattern.compile("/[\\x21-\\x7e]{0,1023}");
 
     /** Texts of settings whose result is kept. Most backends of an application announce the same. */
@@ -272,7 +272,7 @@ final class OfferValidator {
         for (String domain : request.domains().isEmpty() ? List.of("*") : request.domains()) {
             String host = domain.toLowerCase(Locale.ROOT);
             host = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
-            if (host.length() > 255 || !DOMAIN.matcher(host).matches()) {
+            if (!isDomain(host)) {
                 malformed.add(domain);
             } else if (!request.permitted() && !policy.allowsDomain(host)) {
                 forbidden.add(called(host));
@@ -294,6 +294,12 @@ final class OfferValidator {
                     + listed(request.rights().domains()) + "); not routed");
         }
         return hosts;
+    }
+
+    private static boolean isDomain(String host) {
+        return host.startsWith("[")
+                ? IPV6_DOMAIN.matcher(host).matches()
+                : host.length() <= MAX_DOMAIN_LENGTH && SpecValidator.isHost(host);
     }
 
     private RouteSet http(String source, int port, Request request, List<String> refusals) {

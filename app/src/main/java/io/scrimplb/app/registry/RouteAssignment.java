@@ -61,10 +61,14 @@ final class RouteAssignment {
     /** Wildcards that members with join tokens claim, {@code *} included. */
     private final Set<String> limitedWildcards = new HashSet<>();
 
+    /** The claims on wildcards. Each host asks for all wildcards above it, and few of them exist. */
+    private final Map<String, List<Claim>> wildcards = new HashMap<>();
+
     private RouteAssignment(ClaimTable claims, boolean limitedWait) {
         this.claims = claims;
         this.limitedWait = limitedWait;
         claims.hosts().subMap("*", "+").forEach((wildcard, onWildcard) -> {
+            wildcards.put(wildcard, onWildcard);
             if (onWildcard.stream().anyMatch(claim -> claim.claimant().rank().limited())) {
                 limitedWildcards.add(wildcard);
             }
@@ -307,10 +311,11 @@ final class RouteAssignment {
         }
         Claims rights = claim.claimant().rights();
         for (String above : covering(host)) {
-            if (mayDivide(rights, above, host)) {
+            List<Claim> others = above.startsWith("*") ? wildcards.get(above) : claims.at(above);
+            if (others == null || mayDivide(rights, above, host)) {
                 continue;
             }
-            for (Claim other : claims.at(above)) {
+            for (Claim other : others) {
                 // The recursion ends, because each step goes to an earlier claim.
                 if (isInTheWay(other, claim) && refusal(above, other).isEmpty()) {
                     return Optional.of("application " + other.claimant().application() + " has "

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SpecValidator {
     private static final int MAX_HOST_LENGTH = 255;
-    private static final Pattern HOST = Pattern.compile(
-            "\\*|(\\*\\.)?[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?(\\.[a-z0-9_]([a-z0-9_-]*[a-z0-9_])?)*|\\[[0-9a-f:.]+]");
+    private static final Pattern IPV6_HOST = Pattern.compile("\\[[0-9a-f:.]+]");
     private static final Pattern NOT_NORMAL = Pattern.compile("//|/\\.\\.?(/|$)|[%?#;\\\\]");
 
     private static final Pattern CHECKED_PATH = Pattern.compile("/[!-~&&[^#]]*");
@@ -219,7 +218,34 @@ public final class SpecValidator {
 
     /** Whether a host is valid in a route. */
     public static boolean isHost(String host) {
-        return host.length() <= MAX_HOST_LENGTH && HOST.matcher(host).matches();
+        if (host.length() > MAX_HOST_LENGTH) {
+            return false;
+        }
+        if (host.startsWith("[")) {
+            return IPV6_HOST.matcher(host).matches();
+        }
+        return host.equals("*") || isName(host, host.startsWith("*.") ? 2 : 0);
+    }
+
+    /**
+     * Whether the rest of a text is labels between dots, none of them empty or with a hyphen at an end. One announcement can have
+     * tens of thousands of names, and a regular expression took a fifth of the time to put it in force.
+     */
+    private static boolean isName(String text, int from) {
+        char before = '.';
+        for (int i = from; i < text.length(); i++) {
+            char next = text.charAt(i);
+            boolean fits = switch (next) {
+                case '.' -> before != '.' && before != '-';
+                case '-' -> before != '.';
+                default -> (next >= 'a' && next <= 'z') || (next >= '0' && next <= '9') || next == '_';
+            };
+            if (!fits) {
+                return false;
+            }
+            before = next;
+        }
+        return before != '.' && before != '-';
     }
 
     private static String bare(String prefix) {
