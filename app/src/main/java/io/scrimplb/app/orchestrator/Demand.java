@@ -4,9 +4,10 @@ import io.scrimplb.app.config.OrchestratorConfig.Group;
 import io.scrimplb.app.config.OrchestratorConfig.Metric;
 import io.scrimplb.app.config.OrchestratorConfig.Rule;
 import io.scrimplb.membership.Member;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * What the limits and rules of a group ask for at one moment.
@@ -72,6 +73,11 @@ record Demand(Kind kind, String reason) {
     }
 
     private static String text(double number) {
-        return String.format(Locale.ROOT, "%.3f", number).replaceFirst("\\.?0+$", "");
+        return Double.isFinite(number)
+                ? BigDecimal.valueOf(number)
+                        .setScale(3, RoundingMode.HALF_UP)
+                        .stripTrailingZeros()
+                        .toPlainString()
+                : Double.toString(number);
     }
 }

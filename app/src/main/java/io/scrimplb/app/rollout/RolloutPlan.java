@@ -73,7 +73,12 @@ public record RolloutPlan(ApplicationVersion current, List<Entry> versions, Spli
     }
 
     Optional<Entry> canary() {
-        return versions.stream().filter(entry -> entry.role() == Role.CANARY).findFirst();
+        for (Entry entry : versions) {
+            if (entry.role() == Role.CANARY) {
+                return Optional.of(entry);
+            }
+        }
+        return Optional.empty();
     }
 
     /** Whether a version waits, or gets only a share of the clients. False if it is not known. */

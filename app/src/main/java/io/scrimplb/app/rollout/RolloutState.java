@@ -42,7 +42,9 @@ public record RolloutState(
             .thenComparing(RolloutState::since, Comparator.reverseOrder())
             .thenComparing(RolloutState::current, Comparator.reverseOrder())
             .thenComparingInt(state -> state.marks.size())
-            .thenComparing(RolloutState::toString);
+            // Most states that are compared are equal, which is seen without their texts.
+            .thenComparing(
+                    (one, other) -> one.equals(other) ? 0 : one.toString().compareTo(other.toString()));
 
     /**
      * A decision about a version.

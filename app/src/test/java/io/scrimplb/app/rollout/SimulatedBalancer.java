@@ -4,7 +4,7 @@ import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.proxy.spec.HashKey;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -12,12 +12,16 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 
 /** The roll-outs of one load balancer for one application, with a virtual clock. */
 final class SimulatedBalancer {
     static final String APP = "catalog";
     static final Instant START = Instant.parse("2030-01-01T00:00:00Z");
+
+    /** The simulations name the same few versions millions of times. */
+    private static final Map<String, ApplicationVersion> VERSIONS = new ConcurrentHashMap<>();
 
     final String id;
     final Rollouts rollouts = new Rollouts();
@@ -47,14 +51,15 @@ final class SimulatedBalancer {
 
     /** @param endpoints each a version, perhaps with a range that it is compatible with, as in {@code 2.5.0=2.4.x} */
     SimulatedBalancer sees(String... endpoints) {
-        List<OfferedVersion> offered = Arrays.stream(endpoints)
-                .map(text -> text.split("=", 2))
-                .map(parts -> new OfferedVersion(
-                        ApplicationVersion.of(parts[0]),
-                        1,
-                        parts.length == 1 ? List.of() : List.of(new VersionRange(parts[1])),
-                        own.getOrDefault(parts[0], settings)))
-                .toList();
+        List<OfferedVersion> offered = new ArrayList<>();
+        for (String endpoint : endpoints) {
+            String[] parts = endpoint.split("=", 2);
+            offered.add(new OfferedVersion(
+                    VERSIONS.computeIfAbsent(parts[0], ApplicationVersion::of),
+                    1,
+                    parts.length == 1 ? List.of() : List.of(new VersionRange(parts[1])),
+                    own.getOrDefault(parts[0], settings)));
+        }
         rollouts.plan(APP, offered, settled, now);
         rollouts.keepOnly(Set.of(APP));
         return this;

@@ -1,7 +1,5 @@
 package io.scrimplb.proxy.telemetry;
 
-import java.util.Arrays;
-
 /**
  * How many requests took how long. Distributions of several endpoints or load balancers can be added, and their percentiles stay right.
  * Not thread-safe.
@@ -70,7 +68,11 @@ public final class LatencyDistribution {
 
     /** Number of all latencies. */
     public long count() {
-        return Arrays.stream(counts).sum();
+        long all = 0;
+        for (long count : counts) {
+            all += count;
+        }
+        return all;
     }
 
     /**
