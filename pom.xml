@@ -54,9 +54,10 @@
     <!--
       Can be overridden by a module or on the command line. The quick compiler alone (TieredStopAtLevel) saves two fifths of the
       processor time: most classes run too briefly for the optimising one to pay. Every Netty buffer is tracked. To see where a
-      leaked one was last used, set targetRecords to 4; that takes a fifth more time.
+      leaked one was last used, set targetRecords to 4; that takes a fifth more time. To see where a buffer was released that is
+      used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
-    <scrimp.test.jvm>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading</scrimp.test.jvm>
+    <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading</scrimp.test.jvm>
     <!-- Tag of the integration tests that only the profile 'all' runs. -->
     <scrimp.test.without>long</scrimp.test.without>
   </properties>
@@ -401,6 +402,7 @@
               <configuration>
                 <compilerArgs combine.self="override">
                   <arg>-parameters</arg>
+                  <arg>-XDstringConcat=inline</arg>
                 </compilerArgs>
                 <annotationProcessorPaths combine.self="override"/>
               </configuration>
@@ -489,10 +491,10 @@
         <artifactId>spotless-maven-plugin</artifactId>
         <configuration>
           <java>
+            <!-- It also removes unused imports. -->
             <palantirJavaFormat>
               <version>2.103.0</version>
             </palantirJavaFormat>
-            <removeUnusedImports/>
           </java>
         </configuration>
         <executions>
