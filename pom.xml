@@ -58,8 +58,6 @@
       used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
     <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading</scrimp.test.jvm>
-    <!-- Tag of the integration tests that only the profile 'all' runs. -->
-    <scrimp.test.without>long</scrimp.test.without>
   </properties>
 
   <dependencyManagement>
@@ -420,7 +418,7 @@
             <argLine>${scrimp.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- Most tests wait for the network or a timeout: these virtual machines share the classes. -->
-            <forkCount>4</forkCount>
+            <forkCount>6</forkCount>
             <!-- The same on every machine, and no long class happens to be the last. -->
             <runOrder>alphabetical</runOrder>
             <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
@@ -434,7 +432,6 @@
             <trimStackTrace>false</trimStackTrace>
             <!-- They wait for other processes most of the time. Each takes ports of its own. -->
             <forkCount>4</forkCount>
-            <excludedGroups>${scrimp.test.without}</excludedGroups>
             <runOrder>alphabetical</runOrder>
             <systemPropertyVariables>
               <scrimp.test.fork>${surefire.forkNumber}</scrimp.test.fork>
@@ -511,13 +508,6 @@
   </build>
 
   <profiles>
-    <profile>
-      <!-- Also the long stories with whole fleets. -->
-      <id>all</id>
-      <properties>
-        <scrimp.test.without/>
-      </properties>
-    </profile>
     <profile>
       <!-- For the package and the image: the same jar in a third of the time, without the tests and Error Prone. -->
       <id>jar-only</id>

@@ -12,7 +12,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
  * is absurd: twice nginx's work, or half of its speed.
  */
 @Timeout(180)
-@Tag("long")
 class BenchmarkSmokeIT {
     private static final Path DIRECTORY =
             Path.of("..", "proxy-core", "bench").toAbsolutePath().normalize();

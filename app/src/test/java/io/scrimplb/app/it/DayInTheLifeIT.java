@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * applications. Clients come from a fourth one.
  */
 @Timeout(180)
-@Tag("long")
 class DayInTheLifeIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> BALANCERS = List.of("one", "two");

@@ -10,7 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
-/** The application of {@link TunnelIT}, and its client for what curl cannot do. Each runs in a process of its own, on its host. */
+/** The application of {@link NatTunnelIT}, and its client for what curl cannot do. Each runs in a process of its own, on its host. */
 final class HomeServer {
     private HomeServer() {}
 

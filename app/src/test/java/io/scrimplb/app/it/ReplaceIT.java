@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.List;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The only load balancer is replaced by a new process, while each client comes with a new connection. */
 @Timeout(600)
-@Tag("long")
 class ReplaceIT {
     private static final int ROUNDS = Integer.getInteger("scrimp.replace.rounds", 3);
     private static final int REQUESTS_PER_SECOND = Integer.getInteger("scrimp.replace.rate", 250);

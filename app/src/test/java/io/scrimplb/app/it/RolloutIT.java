@@ -31,7 +31,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** New versions of applications come while requests flow. */
 @Timeout(300)
-@Tag("long")
 class RolloutIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STORY_REQUESTS = 10_000;

@@ -61,7 +61,6 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -69,7 +68,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Trees of load balancers in this process. Applications announce themselves at the admin address of a leaf. */
 @Timeout(120)
-@Tag("long")
 class TreeIT {
 
     private static final String CLIENT = "X-Forwarded-For: 198.51.100.1, 203.0.113.9\r\n";

@@ -15,7 +15,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -25,8 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Backends that load balancers cannot reach. The full sizes: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
  */
 @Timeout(600)
-@Tag("long")
-class TunnelIT {
+class NatTunnelIT {
     private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", 40) * 1_000_000;
 
     /** By default long enough for the cluster to drop the backend. */

@@ -16,7 +16,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,8 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Prometheus and a client. Five backends share a host.
  */
 @Timeout(600)
-@Tag("long")
-class WholeFleetIT {
+class AutomaticFleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ZONE = "lb.example.com";
     private static final String VIRTUAL = Fabric.PRIVATE + "100";
