@@ -27,10 +27,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
+import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -71,7 +70,7 @@ public final class LeaseService implements MembershipEvents, AutoCloseable {
     private final LeaseCodec codec;
     private final LeaseTable table;
     private final LeaseSharing sharing;
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
+    private final ScheduledThreadPoolExecutor thread = new ScheduledThreadPoolExecutor(1, task -> {
         Thread made = new Thread(task, "scrimp-leases");
         made.setDaemon(true);
         return made;
@@ -402,6 +401,8 @@ public final class LeaseService implements MembershipEvents, AutoCloseable {
     @Override
     public void close() {
         run(this::save);
+        // Timers would keep the thread, and run when the file is closed.
+        thread.setExecuteExistingDelayedTasksAfterShutdownPolicy(false);
         thread.shutdown();
         try {
             if (!thread.awaitTermination(2, TimeUnit.SECONDS)) {

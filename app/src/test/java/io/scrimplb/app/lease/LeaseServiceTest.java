@@ -2,6 +2,7 @@ package io.scrimplb.app.lease;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.app.control.ControlLoop;
@@ -28,8 +29,11 @@ import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -130,6 +134,28 @@ class LeaseServiceTest {
         assertThat(leases.list(Claims.UNLIMITED).get(20, TimeUnit.SECONDS))
                 .singleElement()
                 .satisfies(after -> assertThat(after.left()).isLessThanOrEqualTo(before.left()));
+    }
+
+    @Test
+    void timersDoNotKeepItsThreadAfterTheEnd() throws Exception {
+        Set<Thread> others = threadsOfLeases();
+        leases.close();
+        leases = service();
+        leases.open();
+        announce(request(8081, Claims.UNLIMITED, "blog.test"));
+        Set<Thread> own = threadsOfLeases();
+        own.removeAll(others);
+
+        leases.close();
+
+        assertThat(own).isNotEmpty();
+        await().atMost(Duration.ofSeconds(10)).until(() -> own.stream().noneMatch(Thread::isAlive));
+    }
+
+    private static Set<Thread> threadsOfLeases() {
+        return Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().equals("scrimp-leases"))
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     @Test
