@@ -14,7 +14,7 @@ import java.util.OptionalLong;
  *
  * @param heapBytes limit of the heap
  * @param bufferBytes limit of buffers outside the heap
- * @param youngBytes part of the heap for new objects; 0 for a third. All of it is in use soon, even if little happens
+ * @param youngBytes part of the heap for new objects; 0 for a fifth. All of it is in use soon, even if little happens
  * @param optimizing whether the JVM may use its optimizing compiler, which takes 10 MB and more
  */
 public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
@@ -78,10 +78,13 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
         List<String> options = new ArrayList<>(List.of(
                 "-XX:+IgnoreUnrecognizedVMOptions",
                 "-XX:+UseSerialGC",
-                "-Xms8m",
+                "-Xms6m",
                 "-Xmx" + heapBytes / MB + "m",
                 // The heap grows in smaller steps. The part for new objects grows with it, and is all in use soon.
                 "-XX:MinHeapFreeRatio=20",
+                "-XX:NewRatio=4",
+                // A full collection leaves no garbage in place.
+                "-XX:MarkSweepDeadRatio=0",
                 "-Xss256k",
                 "-XX:MaxDirectMemorySize=" + bufferBytes / MB + "m",
                 "-XX:TieredStopAtLevel=" + (optimizing ? 4 : 1),

@@ -83,7 +83,7 @@ public final class Rehearsal implements AutoCloseable {
     }
 
     /**
-     * Only loads the classes, for an archive of them. Also those of a cluster with a secret, of a backend in it, and of the metrics.
+     * Only loads the classes, for an archive of them. Also those of a cluster with a secret, of a backend in it, and of the status.
      *
      * @throws IOException also if another program took a port first
      */
@@ -133,7 +133,7 @@ public final class Rehearsal implements AutoCloseable {
                 LockSupport.parkNanos(POLL_NANOS);
             }
             InetSocketAddress admin = loadBalancer.adminAddress().orElseThrow();
-            for (String path : List.of("/readyz", "/metrics", "/api/v1/status")) {
+            for (String path : List.of("/readyz", "/api/v1/status")) {
                 ask(new Socket(admin.getAddress(), admin.getPort()), path);
             }
         }
