@@ -219,7 +219,13 @@ class AutomaticFleetIT {
                     .under(fabric.on(host))
                     .start();
             running.put(host, started);
+            if (running.size() == 1) {
+                started.awaitLog("load balancer ready");
+            }
         }
+        // One founds the cluster, and the backends come last. This test is not about merges, and one that happens while
+        // members join can leave some of them outside.
+        running.values().forEach(balancer -> balancer.awaitLog("load balancer ready"));
     }
 
     private String config(String name, String more) throws IOException {
