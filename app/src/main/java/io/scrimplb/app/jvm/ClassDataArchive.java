@@ -127,7 +127,7 @@ public final class ClassDataArchive {
         }
     }
 
-    /** All classes of the program itself, so that a process never needs the jar for one of them. Those that it does not use cost nothing. */
+    /** All classes of the program itself, so that a process never needs the jar for one of them. */
     private List<String> ownClasses() throws IOException {
         try (JarFile program = new JarFile(jar.toFile())) {
             return program.stream()
