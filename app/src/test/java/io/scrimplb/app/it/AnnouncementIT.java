@@ -51,30 +51,30 @@ class AnnouncementIT {
 
         assertThat(lines).hasSizeLessThanOrEqualTo(12);
         // Names may belong to backends that have not come back yet.
-        Waiting.patiently(
+        Waiting.until(
                 "the load balancer gives names to tokens",
                 () -> shell("blog", register).contains("served at"));
         assertThat(shell("blog", register))
                 .contains("\"message\" : \"served at http://blog.example.com/\"")
                 .contains("\"left-seconds\" : ")
                 .contains("\"answered-seconds-ago\" : ");
-        Waiting.patiently("both load balancers serve it", () -> serves("one") && serves("two"));
+        Waiting.until("both load balancers serve it", () -> serves("one") && serves("two"));
 
         assertThat(shell("dead", register.replace("30s", "5s"))).contains("does not answer: connection refused");
         assertThat(shell("blog", register)).contains("served at");
         for (int i = 0; i < REQUESTS; i++) {
             assertThat(serves("one")).as("request %s beside a dead server", i).isTrue();
         }
-        Waiting.patiently(
+        Waiting.until(
                 "a server that stops renewing is out",
                 () -> !shell("blog", register).contains("10.77.0.12:8081"));
 
         String removed = shell("blog", String.join("\n", lines));
         assertThat(removed).endsWith("removed " + idOf(removed) + "\n");
-        Waiting.patiently("it is gone on both", () -> !serves("one") && !serves("two"));
+        Waiting.until("it is gone on both", () -> !serves("one") && !serves("two"));
 
         assertThat(shell("blog", cronCommand(page))).isEmpty();
-        Waiting.patiently("the line for cron works", () -> serves("one") && serves("two"));
+        Waiting.until("the line for cron works", () -> serves("one") && serves("two"));
     }
 
     private static String idOf(String answer) {

@@ -66,7 +66,7 @@ class AutomaticFleetIT {
                 () -> status(awaitMaster()).path("fencing-term").asLong() > term);
         Figures.tell("the new master has the lease", Figures.since(start));
         awaitOutOfDns(master, start);
-        Waiting.patiently("a replacement is in DNS", () -> handedOut().size() >= 3);
+        Waiting.until("a replacement is in DNS", () -> handedOut().size() >= 3);
         Figures.tell("a replacement is in DNS", Figures.since(start));
         assertLittleHarm("the master");
 
@@ -78,7 +78,7 @@ class AutomaticFleetIT {
                 () -> status(next).path("workers").toString().equals("[\"" + next + "\"]"));
         Figures.tell("the share of a killed worker is taken over", Figures.since(start));
         awaitOutOfDns(worker, start);
-        Waiting.patiently("a replacement is in DNS", () -> handedOut().size() >= 3);
+        Waiting.until("a replacement is in DNS", () -> handedOut().size() >= 3);
         assertLittleHarm("a worker");
 
         String primary = fabric.has("dns1", VIRTUAL) ? "dns1" : "dns2";
@@ -102,7 +102,7 @@ class AutomaticFleetIT {
     private void scale() throws Exception {
         client.say("60");
         long start = System.nanoTime();
-        Waiting.patiently("a fourth load balancer is in DNS", () -> handedOut().contains(address("new1")));
+        Waiting.until("a fourth load balancer is in DNS", () -> handedOut().contains(address("new1")));
         Figures.tell("load rises: a new load balancer is in DNS", Figures.since(start));
         List<String> seen = new ArrayList<>();
         Waiting.until("it takes traffic", () -> {
@@ -114,9 +114,9 @@ class AutomaticFleetIT {
 
         client.say("5");
         start = System.nanoTime();
-        Waiting.patiently("it leaves DNS", () -> !handedOut().contains(address("new1")));
+        Waiting.until("it leaves DNS", () -> !handedOut().contains(address("new1")));
         Figures.tell("load falls: it is out of DNS", Figures.since(start));
-        Waiting.patiently(
+        Waiting.until(
                 "it is removed",
                 () -> log("scrimp-lb-\\w+ is removed") && processesOn("new1").isEmpty());
         Figures.tell("load falls: it is removed", Figures.since(start));
@@ -173,12 +173,12 @@ class AutomaticFleetIT {
         }
         startPrometheus(prometheus);
         for (String host : FIRST) {
-            Waiting.patiently(
+            Waiting.until(
                     host + " has five endpoints",
                     () -> Admin.endpoints(get(host, "status"), "shop", false).size() == 5);
         }
-        Waiting.patiently("three are in DNS", () -> handedOut().size() == 3);
-        Waiting.patiently(
+        Waiting.until("three are in DNS", () -> handedOut().size() == 3);
+        Waiting.until(
                 "all three work", () -> status(awaitMaster()).path("workers").size() == 3);
         client = rig.main(ResolvingClient.class, fabric, "client", VIRTUAL, ZONE);
         Waiting.until("the client gets answers", () -> report().contains("from"));
@@ -219,13 +219,7 @@ class AutomaticFleetIT {
                     .under(fabric.on(host))
                     .start();
             running.put(host, started);
-            if (running.size() == 1) {
-                started.awaitLog("load balancer ready");
-            }
         }
-        // One founds the cluster, and the backends come last. This test is not about merges, and one that happens while
-        // members join can leave some of them outside.
-        running.values().forEach(balancer -> balancer.awaitLog("load balancer ready"));
     }
 
     private String config(String name, String more) throws IOException {

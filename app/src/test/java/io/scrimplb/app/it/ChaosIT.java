@@ -170,7 +170,7 @@ class ChaosIT {
                 new Fault("the store for seeds is gone", 0, () -> Files.move(store, away), () -> {
                     FileTime before = Files.getLastModifiedTime(away.resolve(SEEDS));
                     Files.move(away, store);
-                    Waiting.patiently(
+                    Waiting.until(
                             "the addresses are written again",
                             () -> Files.getLastModifiedTime(store.resolve(SEEDS))
                                             .compareTo(before)
@@ -182,7 +182,7 @@ class ChaosIT {
                         () -> disk("one", "dd if=/dev/zero of=fill bs=16k 2>/dev/null; ! echo more > more"),
                         () -> {
                             String before = disk("one", "rm fill; wc -l < access.log");
-                            Waiting.patiently(
+                            Waiting.until(
                                     "the access log goes on",
                                     () -> !disk("one", "wc -l < access.log").equals(before));
                         }));
@@ -193,7 +193,7 @@ class ChaosIT {
         fault.hit().make();
         // Long enough for everybody to notice, and for every visitor to come by many times.
         long mark = served();
-        Waiting.patiently("the traffic goes on", () -> served() > mark + 40);
+        Waiting.until("the traffic goes on", () -> served() > mark + 40);
         long repaired = System.nanoTime();
         fault.repair().make();
         awaitAllInUse();
@@ -241,7 +241,7 @@ class ChaosIT {
     /** Until both load balancers know that an endpoint does not work. */
     private void awaitOutOfUse() {
         for (String host : BALANCERS) {
-            Waiting.patiently("an endpoint is out of use at " + host, () -> fit(host) < ENDPOINTS);
+            Waiting.until("an endpoint is out of use at " + host, () -> fit(host) < ENDPOINTS);
         }
     }
 
@@ -308,7 +308,7 @@ class ChaosIT {
     /** Until both load balancers find every endpoint fit for requests. */
     private void awaitAllInUse() {
         for (String host : BALANCERS) {
-            Waiting.patiently("everything is in use at " + host, () -> fit(host) == ENDPOINTS);
+            Waiting.until("everything is in use at " + host, () -> fit(host) == ENDPOINTS);
         }
     }
 

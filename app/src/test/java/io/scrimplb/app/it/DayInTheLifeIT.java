@@ -131,7 +131,7 @@ class DayInTheLifeIT {
             step("restart load balancer " + host, ENDS_SESSIONS, () -> {
                 end("lb " + host);
                 assertClock(host, startBalancer(host).awaitLog("load balancer ready"));
-                Waiting.patiently("it is ready", () -> isReady(host));
+                Waiting.until("it is ready", () -> isReady(host));
             });
         }
         step("add and remove an application while the clocks are wrong", !ENDS_SESSIONS, () -> {
@@ -257,7 +257,7 @@ class DayInTheLifeIT {
             expected.add(endpoint.replace(host, address(host)));
         }
         for (String balancer : balancers) {
-            Waiting.patiently(application + " at " + expected + " for " + balancer, () -> {
+            Waiting.until(application + " at " + expected + " for " + balancer, () -> {
                 List<String> used = Admin.endpoints(status(balancer), application, true);
                 return used.size() == expected.size() && used.containsAll(expected);
             });

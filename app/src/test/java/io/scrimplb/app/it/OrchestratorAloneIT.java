@@ -60,7 +60,7 @@ class OrchestratorAloneIT {
                 .start();
         orchestrator.awaitLog("is the master");
 
-        Waiting.patiently(
+        Waiting.until(
                 "the certificate is an event",
                 () -> admin.get("/api/v1/events").body().contains("shop.test:" + https + " expires at"));
         assertThat(admin.status().path("problems").toString())
@@ -68,7 +68,7 @@ class OrchestratorAloneIT {
                 .doesNotContain("good.test");
 
         orchestrator.awaitLog("there are 1, and min is 2");
-        Waiting.patiently("the metrics show the decision", () -> {
+        Waiting.until("the metrics show the decision", () -> {
             String metrics = admin.get("/metrics").body();
             return metrics.contains("scrimp_orchestrator_master 1")
                     && metrics.contains("scrimp_orchestrator_term 1")
@@ -77,7 +77,7 @@ class OrchestratorAloneIT {
                     && metrics.matches("(?s).*decisions_total\\{event=\"scaling-dry-run\"} [1-9].*");
         });
 
-        Waiting.patiently("it checks the endpoint", () -> checks.get() > 0);
+        Waiting.until("it checks the endpoint", () -> checks.get() > 0);
         assertThat(admin.get("/readyz").status()).isEqualTo(200);
         assertThat(admin.status().path("listeners")).isEmpty();
         assertThatThrownBy(() -> new Socket(LOOPBACK, listen).close()).isInstanceOf(ConnectException.class);

@@ -46,26 +46,26 @@ class SharedConfigurationIT {
 
         // One of the two can still write, and the other one catches up.
         one.kill();
-        Waiting.patiently("two is alone", () -> present("two") == 1);
+        Waiting.until("two is alone", () -> present("two") == 1);
         assertThat(curl("two", "PUT", BLOG, "{\"max-in-flight\": 40}")).contains("saved on 1 of 2: ", " is away");
         balancer("one");
         together();
-        Waiting.patiently("one has caught up", () -> inFlight("one", BLOG) == 40);
+        Waiting.until("one has caught up", () -> inFlight("one", BLOG) == 40);
 
         // Both sides of a partition are changed.
         fabric.unplug("two");
-        Waiting.patiently("one is alone", () -> present("one") == 1);
+        Waiting.until("one is alone", () -> present("one") == 1);
         change("one", "PUT", BLOG, "{\"max-in-flight\": 50}", "saved on 1 of 2");
         change("two", "PUT", BLOG, "{\"max-in-flight\": 60}", "saved on 1 of 2");
         change("two", "PUT", SHOP, "{\"max-in-flight\": 70}", "saved on 1 of 2");
         fabric.plug("two");
         together();
-        Waiting.patiently("both changes hold", () -> inFlight("one", SHOP) == 70 && inFlight("one", BLOG) == 60);
-        Waiting.patiently(
+        Waiting.until("both changes hold", () -> inFlight("one", SHOP) == 70 && inFlight("one", BLOG) == 60);
+        Waiting.until(
                 "they agree",
                 () -> inFlight("two", BLOG) == 60 && conflicts("two").size() == 1);
-        Waiting.patiently("both know the conflict", () -> conflicts("one").equals(conflicts("two")));
-        Waiting.patiently(
+        Waiting.until("both know the conflict", () -> conflicts("one").equals(conflicts("two")));
+        Waiting.until(
                 "the status names it",
                 () -> fabric.output("one", "curl", "-s", "http://127.0.0.1:9494/api/v1/status")
                         .contains("applications/blog was changed on both sides of a partition"));
@@ -93,7 +93,7 @@ class SharedConfigurationIT {
     }
 
     private void together() {
-        Waiting.patiently("they see each other", () -> present("one") == 2 && present("two") == 2);
+        Waiting.until("they see each other", () -> present("one") == 2 && present("two") == 2);
     }
 
     private int present(String host) throws Exception {

@@ -1,6 +1,8 @@
 package io.scrimplb.app.it;
 
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
@@ -15,6 +17,9 @@ final class Waiting {
     /** A look that starts a process takes the CPU from what it waits for. So it may look for a fifth of the time only. */
     private static final int PAUSES_PER_LOOK = 4;
 
+    /** A long wait needs fewer looks. Its figure is then too high by a twentieth at most. */
+    private static final int PAUSES_PER_WAIT = 20;
+
     private Waiting() {}
 
     /**
@@ -27,7 +32,7 @@ final class Waiting {
         AtomicLong look = new AtomicLong();
         Awaitility.await(description)
                 .pollDelay(Duration.ZERO)
-                .pollInterval((count, previous) -> pauseAfter(Duration.ofNanos(look.get())))
+                .pollInterval((count, previous) -> pauseAfter(Duration.ofNanos(look.get()), Figures.since(start)))
                 .atMost(limit)
                 .ignoreExceptions()
                 .until(() -> {
@@ -41,8 +46,9 @@ final class Waiting {
         return Figures.since(start);
     }
 
-    private static Duration pauseAfter(Duration look) {
-        Duration pause = look.multipliedBy(PAUSES_PER_LOOK);
+    private static Duration pauseAfter(Duration look, Duration waited) {
+        Duration pause =
+                Collections.max(List.of(look.multipliedBy(PAUSES_PER_LOOK), waited.dividedBy(PAUSES_PER_WAIT)));
         if (pause.compareTo(SHORTEST_PAUSE) < 0) {
             return SHORTEST_PAUSE;
         }
@@ -51,11 +57,6 @@ final class Waiting {
 
     static Duration until(String description, Callable<Boolean> condition) {
         return until(description, Scrimp.PATIENCE, condition);
-    }
-
-    /** As {@link #until(String, Callable)}, with which it will be merged. */
-    static Duration patiently(String description, Callable<Boolean> condition) {
-        return until(description, condition);
     }
 
     /** Until a request through a listener gets the expected body. */

@@ -42,6 +42,12 @@ final class BoundedViews extends GMS {
         setId(ClassConfigurator.getProtocolId(GMS.class));
     }
 
+    @Override
+    public void init() throws Exception {
+        super.init();
+        merger = new MergeSteps(this);
+    }
+
     long refusedMessages() {
         return refused.sum();
     }

@@ -28,6 +28,9 @@ import org.jspecify.annotations.Nullable;
  * balancers and its coordinator, and sends the report directly. Stock MERGE3 first asks everybody for all addresses,
  * each time; with 100 members that is an answer of 10 kB. The first report from another partition starts a comparison
  * of views at once, is answered, and is forwarded to the coordinator of that partition.
+ *
+ * <p>A merge leaves out members that join while it runs, or that answer too late. They keep a view whose coordinator is
+ * alive, so they never form a partition of their own. Each of them takes part in the next merge by itself.
  */
 final class PartitionMerger extends MERGE3 {
     /** Time for answers to arrive before views are compared, ms. */
@@ -46,8 +49,9 @@ final class PartitionMerger extends MERGE3 {
     private final Supplier<? extends Collection<? extends PhysicalAddress>> addresses;
     private final ViewRules rules;
     private final AtomicBoolean checking = new AtomicBoolean();
-    private final AtomicLong lastContact = new AtomicLong(System.nanoTime() - TimeUnit.SECONDS.toNanos(60));
-    private final AtomicLong lastReport = new AtomicLong(System.nanoTime() - TimeUnit.SECONDS.toNanos(60));
+    private final AtomicLong lastContact = longAgo();
+    private final AtomicLong lastAnswer = longAgo();
+    private final AtomicLong lastIntroduction = longAgo();
 
     /**
      * @param addresses of seeds and load balancers, maybe including this member; must not block
@@ -70,6 +74,11 @@ final class PartitionMerger extends MERGE3 {
 
     @Override
     public Object down(Event event) {
+        if (event.getType() == Event.TMP_VIEW) {
+            // JGroups would stop both tasks until the view is installed. That never happens if it has arrived by
+            // another way already, as a merged view may.
+            return down_prot.down(event);
+        }
         if (event.getType() == Event.VIEW_CHANGE) {
             View next = event.arg();
             // Both tasks restart with every view, and use the new intervals then.
@@ -108,50 +117,87 @@ final class PartitionMerger extends MERGE3 {
 
     @Override
     protected void addInfo(Address sender, ViewId id, String name, PhysicalAddress address) {
-        if (id == null) {
-            return;
-        }
-        super.addInfo(sender, id, name, address);
         View mine = view;
-        if (mine == null || address == null || mine.containsMember(sender)) {
+        if (id == null || id.getCreator() == null || mine == null) {
             return;
         }
-        long now = System.nanoTime();
-        long last = lastReport.get();
-        if (now - last >= TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS) && lastReport.compareAndSet(last, now)) {
-            report(address);
-            // The creator of its view is its coordinator, and may not know this partition.
-            Address coordinator = id.getCreator();
-            if (!coordinator.equals(sender) && !mine.containsMember(coordinator)) {
-                addressOf(coordinator).ifPresent(this::report);
-            }
-            if (is_coord) {
-                checkSoon();
+        boolean leftOut = isLeftOut(sender, id, mine);
+        // JGroups asks one member for each view id, and none that has the id of its own view.
+        super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
+        if (address == null) {
+            return;
+        }
+        if (!mine.containsMember(sender)) {
+            if (due(lastAnswer)) {
+                report(address);
+                if (is_coord) {
+                    checkSoon();
+                }
+            } else if (leftOut && id.getId() < mine.getViewId().getId()) {
+                // It does not answer in turn, so it needs no pause. Without one, only its own address gets anything.
+                addressOf(sender).ifPresent(this::report);
             }
         }
+        // Only a coordinator leads a merge. That of the other view may be no seed, and may not know this member.
+        Address coordinator = id.getCreator();
+        if (!coordinator.equals(sender) && !coordinator.equals(mine.getCoord()) && due(lastIntroduction)) {
+            addressOf(coordinator).ifPresent(this::report);
+        }
+    }
+
+    /** Whether a member follows one of this view without being in it, and knows of nothing newer. */
+    private static boolean isLeftOut(Address member, ViewId theirs, View mine) {
+        return !mine.containsMember(member)
+                && mine.containsMember(theirs.getCreator())
+                && theirs.getId() <= mine.getViewId().getId();
     }
 
     /** Only one of the three types of messages has content: the one with a view. */
     @Override
     protected @Nullable Object handle(MergeHeader header, Message message) {
-        if (message.hasArray() && rules.restricted(message.getSrc())) {
-            View theirs = readView(message.getArray(), message.getOffset(), message.getLength());
-            if (theirs == null) {
-                return null;
-            }
-            if (!rules.plausible(theirs.getMembersRaw(), view)) {
-                contactUnknownMembers(theirs);
-                return null;
-            }
+        if (!message.hasArray()) {
+            return super.handle(header, message);
         }
-        return super.handle(header, message);
+        Address sender = message.getSrc();
+        View theirs = readView(message.getArray(), message.getOffset(), message.getLength());
+        View mine = view;
+        if (theirs == null || theirs.getViewId() == null || theirs.getCreator() == null || mine == null) {
+            return null;
+        }
+        boolean believed = !rules.restricted(sender) || rules.plausible(theirs.getMembersRaw(), mine);
+        boolean followsOneOfMine = !sender.equals(theirs.getCreator()) && mine.containsMember(theirs.getCreator());
+        boolean sameIdOtherMembers = theirs.equals(mine) && !theirs.deepEquals(mine);
+        if (followsOneOfMine && (!believed || sameIdOtherMembers)) {
+            view_rsps.add(sender, onlyItself(sender, theirs.getViewId(), mine));
+        } else if (believed) {
+            view_rsps.add(sender, theirs);
+        } else {
+            contactUnknownMembers(theirs);
+        }
+        return null;
+    }
+
+    /** A view by which a member joins the merge alone, and neither leads it nor names anybody else. */
+    private static View onlyItself(Address member, ViewId theirs, View mine) {
+        // JGroups takes views with one id for equal, whatever their members are.
+        long number = theirs.getId() == mine.getViewId().getId() ? theirs.getId() - 1 : theirs.getId();
+        return View.create(mine.getCoord(), number, mine.getCoord(), member);
+    }
+
+    /** Whether the pause since the last time is over. If so, the next one begins. */
+    private static boolean due(AtomicLong lastTime) {
+        long now = System.nanoTime();
+        long last = lastTime.get();
+        return now - last >= TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS) && lastTime.compareAndSet(last, now);
+    }
+
+    private static AtomicLong longAgo() {
+        return new AtomicLong(System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS));
     }
 
     /** Connects to the unknown members of a view, so that this view can be believed next time. */
     private void contactUnknownMembers(View theirs) {
-        long now = System.nanoTime();
-        long last = lastContact.get();
-        if (now - last < TimeUnit.MILLISECONDS.toNanos(PAUSE_MILLIS) || !lastContact.compareAndSet(last, now)) {
+        if (!due(lastContact)) {
             return;
         }
         rules.unproved(theirs, view).stream()
