@@ -45,7 +45,16 @@ final class BoundedViews extends GMS {
     @Override
     public void init() throws Exception {
         super.init();
-        merger = new MergeSteps(this);
+        merger = new MergeSteps(this, rules, this::highestId);
+    }
+
+    private long highestId() {
+        lock.lock();
+        try {
+            return ltime;
+        } finally {
+            lock.unlock();
+        }
     }
 
     long refusedMessages() {
@@ -77,7 +86,7 @@ final class BoundedViews extends GMS {
             case GmsHeader.INSTALL_MERGE_VIEW, GmsHeader.MERGE_RSP:
                 // Without an id, JGroups would take it for the current merge.
                 return header.getMergeId() != null
-                        && (header.isMergeRejected() || (message.hasArray() && carriesView(message, true)));
+                        && (message.getLength() == 0 ? header.isMergeRejected() : carriesView(message, true));
             case GmsHeader.MERGE_REQ, GmsHeader.CANCEL_MERGE, GmsHeader.GET_DIGEST_REQ:
                 return header.getMergeId() != null;
             case GmsHeader.GET_DIGEST_RSP:

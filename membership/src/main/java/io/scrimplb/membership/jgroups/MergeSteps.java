@@ -3,9 +3,11 @@ package io.scrimplb.membership.jgroups;
 import io.scrimplb.membership.transport.MemberAddress;
 import java.util.Comparator;
 import java.util.Map;
+import java.util.function.LongSupplier;
 import org.jgroups.Address;
 import org.jgroups.View;
 import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.protocols.pbcast.MergeData;
 import org.jgroups.protocols.pbcast.Merger;
 import org.jgroups.util.Digest;
 import org.jgroups.util.MergeId;
@@ -16,8 +18,28 @@ import org.jspecify.annotations.Nullable;
  * one view: who leads it, and which id the merged view gets.
  */
 final class MergeSteps extends Merger {
-    MergeSteps(GMS views) {
+    private final ViewRules rules;
+    private final LongSupplier highestId;
+
+    /**
+     * @param highestId of all views that this member has made or seen, also those that it did not install
+     */
+    MergeSteps(GMS views, ViewRules rules, LongSupplier highestId) {
         super(views);
+        this.rules = rules;
+        this.highestId = highestId;
+    }
+
+    @Override
+    public void handleMergeResponse(MergeData answer, MergeId merge) {
+        View theirs = answer.getView();
+        View own = gms.view();
+        Address sender = answer.getSender();
+        super.handleMergeResponse(
+                theirs == null || own == null
+                        ? answer
+                        : new MergeData(sender, rules.withBelievableId(sender, theirs, own), answer.getDigest()),
+                merge);
     }
 
     /**
@@ -39,12 +61,12 @@ final class MergeSteps extends Merger {
     }
 
     /**
-     * Counts one view more. A merge stops further changes, but not the one that the coordinator is making. Its view
+     * Reports the next view id. A merge stops further changes, but not the one that the coordinator is making. Its view
      * would get the id of the merged view, and each member would keep whichever of the two came first.
      */
     @Override
     protected void sendMergeResponse(Address leader, View view, Digest digest, MergeId merge) {
-        View next = new View(view.getCreator(), view.getViewId().getId() + 1, view.getMembers());
+        View next = new View(view.getCreator(), highestId.getAsLong() + 1, view.getMembers());
         super.sendMergeResponse(leader, next, digest, merge);
     }
 }

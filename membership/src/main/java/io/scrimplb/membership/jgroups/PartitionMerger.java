@@ -36,8 +36,8 @@ final class PartitionMerger extends MERGE3 {
     /** Time for answers to arrive before views are compared, ms. */
     private static final long SETTLE_MILLIS = 150;
     /**
-     * Shortest time between two comparisons that a report starts, ms. Otherwise two partitions could trigger each other
-     * for ever.
+     * Shortest time between two reactions of one kind to other members' reports, ms. Otherwise two partitions could
+     * trigger each other for ever.
      */
     private static final long PAUSE_MILLIS = 1_000;
     /**
@@ -52,6 +52,8 @@ final class PartitionMerger extends MERGE3 {
     private final AtomicLong lastContact = longAgo();
     private final AtomicLong lastAnswer = longAgo();
     private final AtomicLong lastIntroduction = longAgo();
+    /** Its own, so that members with join tokens cannot use up the turns of the others. */
+    private final AtomicLong lastRestrictedIntroduction = longAgo();
 
     /**
      * @param addresses of seeds and load balancers, maybe including this member; must not block
@@ -61,6 +63,9 @@ final class PartitionMerger extends MERGE3 {
         this.addresses = addresses;
         this.rules = rules;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
+        // Above its limit JGroups drops the lowest addresses, which are the load balancers. Connections are limited
+        // anyway.
+        setMaxParticipantsInMerge(0);
         setIntervals(1);
     }
 
@@ -134,13 +139,15 @@ final class PartitionMerger extends MERGE3 {
                     checkSoon();
                 }
             } else if (leftOut && id.getId() < mine.getViewId().getId()) {
-                // It does not answer in turn, so it needs no pause. Without one, only its own address gets anything.
-                addressOf(sender).ifPresent(this::report);
+                // It does not answer in turn. This answer has no rate limit, so it goes only to the sender itself.
+                report(sender);
             }
         }
-        // Only a coordinator leads a merge. That of the other view may be no seed, and may not know this member.
+        // Only a coordinator leads a merge. The other view's coordinator may be no seed, and may not know this member.
         Address coordinator = id.getCreator();
-        if (!coordinator.equals(sender) && !coordinator.equals(mine.getCoord()) && due(lastIntroduction)) {
+        if (!coordinator.equals(sender)
+                && !coordinator.equals(mine.getCoord())
+                && due(rules.restricted(sender) ? lastRestrictedIntroduction : lastIntroduction)) {
             addressOf(coordinator).ifPresent(this::report);
         }
     }
@@ -161,20 +168,34 @@ final class PartitionMerger extends MERGE3 {
         Address sender = message.getSrc();
         View theirs = readView(message.getArray(), message.getOffset(), message.getLength());
         View mine = view;
-        if (theirs == null || theirs.getViewId() == null || theirs.getCreator() == null || mine == null) {
+        if (theirs == null || mine == null || !isComplete(theirs)) {
             return null;
         }
+        if (theirs.deepEquals(mine)) {
+            // Its report was older than this answer.
+            view_rsps.add(sender, mine);
+        } else if (mine.containsMember(sender) || rules.hasRoom(sender, mine)) {
+            compare(sender, rules.withBelievableId(sender, theirs, mine), mine);
+        }
+        return null;
+    }
+
+    private static boolean isComplete(View view) {
+        return view.getViewId() != null && view.getCreator() != null && view.getMembersRaw() != null && view.size() > 0;
+    }
+
+    /** Hands on what is believed of a view that differs from this member's. */
+    private void compare(Address sender, View theirs, View mine) {
         boolean believed = !rules.restricted(sender) || rules.plausible(theirs.getMembersRaw(), mine);
         boolean followsOneOfMine = !sender.equals(theirs.getCreator()) && mine.containsMember(theirs.getCreator());
-        boolean sameIdOtherMembers = theirs.equals(mine) && !theirs.deepEquals(mine);
-        if (followsOneOfMine && (!believed || sameIdOtherMembers)) {
+        boolean sameId = theirs.getViewId().equals(mine.getViewId());
+        if (followsOneOfMine && (!believed || sameId)) {
             view_rsps.add(sender, onlyItself(sender, theirs.getViewId(), mine));
         } else if (believed) {
             view_rsps.add(sender, theirs);
         } else {
             contactUnknownMembers(theirs);
         }
-        return null;
     }
 
     /** A view by which a member joins the merge alone, and neither leads it nor names anybody else. */
@@ -206,7 +227,7 @@ final class PartitionMerger extends MERGE3 {
         checkSoon();
     }
 
-    private void report(PhysicalAddress to) {
+    private void report(Address to) {
         if (to.equals(down_prot.down(new Event(Event.GET_PHYSICAL_ADDRESS, local_addr)))) {
             return;
         }

@@ -20,6 +20,9 @@ final class ViewRules {
     /** How far the id of such a view may be above that of the current one. */
     private static final long MAX_RESTRICTED_STEP = 1_000;
 
+    /** How far a member with a join token can raise the id of the view in one merge. */
+    static final long MAX_MERGE_STEP = 100_000;
+
     private final Function<UUID, @Nullable RemoteMember> peers;
 
     /**
@@ -62,6 +65,17 @@ final class ViewRules {
     /** Whether the id of such a view is plausible. */
     boolean near(long number, @Nullable View own) {
         return own == null || number <= own.getViewId().getId() + MAX_RESTRICTED_STEP;
+    }
+
+    /**
+     * A member's view as it counts in a merge. Ids only grow, so a member with a join token could use up all of them at
+     * once. Its view is not refused, because an honest partition may be far ahead: that takes several merges then.
+     */
+    View withBelievableId(Address member, View theirs, View own) {
+        long highest = own.getViewId().getId() + MAX_MERGE_STEP;
+        return restricted(member) && theirs.getViewId().getId() > highest
+                ? new View(theirs.getCreator(), highest, theirs.getMembers())
+                : theirs;
     }
 
     /** Whether one more member may join. Only members with join tokens are limited. */

@@ -26,6 +26,7 @@ import java.util.stream.Stream;
 import org.jgroups.Address;
 import org.jgroups.MergeView;
 import org.jgroups.View;
+import org.jgroups.ViewId;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.util.MutableDigest;
 import org.jspecify.annotations.Nullable;
@@ -134,6 +135,49 @@ class OverlappingViewsTest extends ClusterTest {
 
         awaitOneView(seed, other);
         assertThat(number(seed)).isGreaterThan(next);
+    }
+
+    @Test
+    void reportOfAnOlderViewCausesNoMerge() throws Exception {
+        Node seed = seed();
+        Node backend = backend("web-1", Proof.JOIN_TOKEN);
+        awaitOneView(seed, backend);
+        PartitionMerger merger = seed.membership().channel().getProtocolStack().findProtocol(PartitionMerger.class);
+        int merges = merger.getNumMergeEvents();
+
+        for (int i = 0; i < 5; i++) {
+            merger.clearViews();
+            merger.addInfo(address(backend), new ViewId(address(seed), number(seed) - 1), null, null);
+            merger.checkInconsistencies();
+        }
+
+        assertThat(merger.getNumMergeEvents()).isEqualTo(merges);
+    }
+
+    @Test
+    void backendWithAJoinTokenCannotUseUpTheViewIds() throws Exception {
+        Node seed = seed();
+        Node hostile = backend("web-1", Proof.JOIN_TOKEN);
+        awaitOneView(seed, hostile);
+        long before = number(seed);
+
+        install(viewOf((1L << 48) - 2, hostile), hostile);
+
+        await().atMost(SOON).pollInterval(Duration.ofMillis(20)).until(() -> number(seed) > before + 1_000);
+        assertThat(number(seed)).isLessThan(100 * ViewRules.MAX_MERGE_STEP);
+        hostile.crash();
+        awaitOneView(seed, backend("web-2", Proof.JOIN_TOKEN));
+    }
+
+    @Test
+    void backendWithAJoinTokenWhoseViewIdIsFarAheadComesBack() throws Exception {
+        Node seed = seed();
+        Node backend = backend("web-1", Proof.JOIN_TOKEN);
+        awaitOneView(seed, backend);
+
+        install(viewOf(ViewRules.MAX_MERGE_STEP * 3 / 2, backend), backend);
+
+        awaitOneView(seed, backend);
     }
 
     @Test
