@@ -1,8 +1,12 @@
 package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.transport.MemberAddress;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jgroups.Address;
 import org.jgroups.View;
@@ -14,12 +18,15 @@ import org.jgroups.util.MergeId;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How JGroups merges the views that {@link PartitionMerger} has found. Two steps differ, so that every merge can end in
- * one view: who leads it, and which id the merged view gets.
+ * How JGroups merges the views that {@link PartitionMerger} has found. It differs in who leads a merge, which id the
+ * merged view gets, and who passes that view on.
  */
 final class MergeSteps extends Merger {
     private final ViewRules rules;
     private final LongSupplier highestId;
+
+    /** The last merge in which this member answered for others, which then wait for the merged view from it. */
+    private volatile @Nullable MergeId answeredForOthers;
 
     /**
      * @param highestId of all views that this member has made or seen, also those that it did not install
@@ -66,7 +73,38 @@ final class MergeSteps extends Merger {
      */
     @Override
     protected void sendMergeResponse(Address leader, View view, Digest digest, MergeId merge) {
+        if (view.size() > 1) {
+            answeredForOthers = merge;
+        }
         View next = new View(view.getCreator(), highestId.getAsLong() + 1, view.getMembers());
         super.sendMergeResponse(leader, next, digest, merge);
+    }
+
+    /** Also to the followers of members with join tokens, who believe no view with a load balancer from those. */
+    @Override
+    protected void sendMergeView(Collection<Address> coordinators, MergeData merged, MergeId merge) {
+        Set<Address> receivers = new LinkedHashSet<>(coordinators);
+        for (MergeData answer : List.copyOf(merge_rsps.getResults().values())) {
+            if (answer.getView() != null
+                    && !answer.getSender().equals(gms.getAddress())
+                    && rules.restricted(answer.getSender())) {
+                receivers.addAll(answer.getView().getMembers());
+            }
+        }
+        super.sendMergeView(receivers, merged, merge);
+    }
+
+    /** JGroups has every receiver pass the view on to all members, which would connect each backend with each. */
+    @Override
+    public void handleMergeView(MergeData merged, MergeId merge) {
+        if (merge.equals(answeredForOthers) || !matchMergeId(merge)) {
+            super.handleMergeView(merged, merge);
+            return;
+        }
+        try {
+            gms.getImpl().handleViewChange(merged.getView(), merged.getDigest());
+        } finally {
+            cancelMerge(merge);
+        }
     }
 }

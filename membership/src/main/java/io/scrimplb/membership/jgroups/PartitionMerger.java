@@ -186,12 +186,12 @@ final class PartitionMerger extends MERGE3 {
 
     /** Hands on what is believed of a view that differs from this member's. */
     private void compare(Address sender, View theirs, View mine) {
-        boolean believed = !rules.restricted(sender) || rules.plausible(theirs.getMembersRaw(), mine);
+        boolean restricted = rules.restricted(sender);
         boolean followsOneOfMine = !sender.equals(theirs.getCreator()) && mine.containsMember(theirs.getCreator());
         boolean sameId = theirs.getViewId().equals(mine.getViewId());
-        if (followsOneOfMine && (!believed || sameId)) {
+        if (followsOneOfMine && (restricted || sameId)) {
             view_rsps.add(sender, onlyItself(sender, theirs.getViewId(), mine));
-        } else if (believed) {
+        } else if (!restricted || rules.plausible(theirs.getMembersRaw(), mine)) {
             view_rsps.add(sender, theirs);
         } else {
             contactUnknownMembers(theirs);

@@ -181,6 +181,37 @@ class OverlappingViewsTest extends ClusterTest {
     }
 
     @Test
+    void partitionOfBackendsWithJoinTokensComesBackInOneMerge() throws Exception {
+        Node seed = seed();
+        Node one = backend("web-1", Proof.JOIN_TOKEN);
+        Node two = backend("web-2", Proof.JOIN_TOKEN);
+        awaitOneView(seed, one, two);
+        long apart = number(seed) + 1;
+
+        install(viewOf(apart, one, two), one, two);
+        install(viewOf(apart, seed), seed);
+
+        await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(() -> seed.members() == 3);
+        long merged = number(seed);
+        awaitOneView(seed, one, two);
+        assertThat(number(seed)).isEqualTo(merged);
+    }
+
+    @Test
+    void backendThatMissedTheMergedViewGetsAnother() throws Exception {
+        Node seed = seed();
+        Node one = backend("web-1", Proof.JOIN_TOKEN);
+        Node two = backend("web-2", Proof.JOIN_TOKEN);
+        awaitOneView(seed, one, two);
+        long before = number(seed);
+
+        install(viewOf(before + 1, one, two), one, two);
+        install(viewOf(before + 2, seed, one, two), seed, one);
+
+        awaitOneView(seed, one, two);
+    }
+
+    @Test
     void manyThatWereLeftOutNeedNoMergeEach() throws Exception {
         Node seed = seed();
         List<Node> all = new ArrayList<>(List.of(seed));
