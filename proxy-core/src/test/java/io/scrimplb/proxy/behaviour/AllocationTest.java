@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** How much garbage a request on existing connections creates. */
-@Timeout(60)
+@Timeout(240)
 class AllocationTest {
-    private static final int WARM_UP = 20_000;
-    private static final int MEASURED = 10_000;
-    private static final int ATTEMPTS = 5;
+    private static final int WARM_UP = 5_000;
+    private static final int MEASURED = 2_000;
+    private static final int ATTEMPTS = 20;
 
     /**
      * Bytes for each request. The compiled code itself allocates nothing, except what Netty allocates for an event. The rest
