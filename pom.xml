@@ -509,6 +509,32 @@
 
   <profiles>
     <profile>
+      <!-- The format of all files takes 20 seconds to check, so verify checks those that differ from the last commit.
+           `mvn spotless:check` checks all, and .ci/run calls it. -->
+      <id>format-of-changes</id>
+      <activation>
+        <file>
+          <exists>${maven.multiModuleProjectDirectory}/.git/HEAD</exists>
+        </file>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>format</id>
+                <configuration>
+                  <ratchetFrom>HEAD</ratchetFrom>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- For the package and the image: the same jar in a third of the time, without the tests and Error Prone. -->
       <id>jar-only</id>
       <properties>
