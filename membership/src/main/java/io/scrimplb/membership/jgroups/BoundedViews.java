@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 import org.jgroups.Address;
+import org.jgroups.MergeView;
 import org.jgroups.Message;
 import org.jgroups.View;
 import org.jgroups.ViewId;
@@ -86,7 +87,9 @@ final class BoundedViews extends GMS {
             case GmsHeader.INSTALL_MERGE_VIEW, GmsHeader.MERGE_RSP:
                 // Without an id, JGroups would take it for the current merge.
                 return header.getMergeId() != null
-                        && (message.getLength() == 0 ? header.isMergeRejected() : carriesView(message, true));
+                        && (message.getLength() == 0
+                                ? header.isMergeRejected()
+                                : message.hasArray() && carriesView(message, true) && isWithinReach(header, message));
             case GmsHeader.MERGE_REQ, GmsHeader.CANCEL_MERGE, GmsHeader.GET_DIGEST_REQ:
                 return header.getMergeId() != null;
             case GmsHeader.GET_DIGEST_RSP:
@@ -127,9 +130,24 @@ final class BoundedViews extends GMS {
                     && distinct(delta.getNewMembers())
                     && distinct(delta.getLeftMembers());
         }
-        return possible(next, whole)
+        // A merged view also comes from the own coordinator, which passes it on.
+        return possible(next, whole || (!restricted && next instanceof MergeView && merger.isMergeInProgress()))
                 && (!restricted || rules.plausible(next.getMembersRaw(), view))
                 && known(read.val2(), next);
+    }
+
+    /** A member with a join token that leads a merge may raise the id no further than one that takes part. */
+    private boolean isWithinReach(GmsHeader header, Message message) {
+        View now = view;
+        if (header.getType() != GmsHeader.INSTALL_MERGE_VIEW
+                || now == null
+                || message.getSrc().equals(local_addr)
+                || !rules.restricted(message.getSrc())) {
+            return true;
+        }
+        View next = readViewAndDigest(message.getArray(), message.getOffset(), message.getLength())
+                .val1();
+        return next.getViewId().getId() <= now.getViewId().getId() + ViewRules.MAX_MERGE_STEP;
     }
 
     private boolean carriesDigest(Message message) {

@@ -3,6 +3,7 @@ package io.scrimplb.membership.jgroups;
 import io.scrimplb.membership.transport.MemberAddress;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -80,17 +81,23 @@ final class MergeSteps extends Merger {
         super.sendMergeResponse(leader, next, digest, merge);
     }
 
-    /** Also to the followers of members with join tokens, who believe no view with a load balancer from those. */
+    /**
+     * Also sends the view to the followers of members with join tokens. They refuse a view with a load balancer from
+     * such a member.
+     */
     @Override
     protected void sendMergeView(Collection<Address> coordinators, MergeData merged, MergeId merge) {
-        Set<Address> receivers = new LinkedHashSet<>(coordinators);
+        Set<Address> receivers = new LinkedHashSet<>();
+        Set<Address> served = new HashSet<>();
         for (MergeData answer : List.copyOf(merge_rsps.getResults().values())) {
-            if (answer.getView() != null
-                    && !answer.getSender().equals(gms.getAddress())
-                    && rules.restricted(answer.getSender())) {
-                receivers.addAll(answer.getView().getMembers());
+            Address sender = answer.getSender();
+            boolean believed = sender.equals(gms.getAddress()) || !rules.restricted(sender);
+            if (answer.getView() != null) {
+                (believed ? served : receivers).addAll(answer.getView().getMembers());
             }
         }
+        receivers.removeAll(served);
+        receivers.addAll(coordinators);
         super.sendMergeView(receivers, merged, merge);
     }
 

@@ -152,7 +152,7 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
-    /** Whether a member follows one of this view without being in it, and knows of nothing newer. */
+    /** Whether a member is missing from this view, although its coordinator is in it and its view is not newer. */
     private static boolean isLeftOut(Address member, ViewId theirs, View mine) {
         return !mine.containsMember(member)
                 && mine.containsMember(theirs.getCreator())
@@ -190,7 +190,7 @@ final class PartitionMerger extends MERGE3 {
         boolean followsOneOfMine = !sender.equals(theirs.getCreator()) && mine.containsMember(theirs.getCreator());
         boolean sameId = theirs.getViewId().equals(mine.getViewId());
         if (followsOneOfMine && (restricted || sameId)) {
-            view_rsps.add(sender, onlyItself(sender, theirs.getViewId(), mine));
+            view_rsps.add(sender, onlyItself(sender, theirs, mine));
         } else if (!restricted || rules.plausible(theirs.getMembersRaw(), mine)) {
             view_rsps.add(sender, theirs);
         } else {
@@ -199,10 +199,19 @@ final class PartitionMerger extends MERGE3 {
     }
 
     /** A view by which a member joins the merge alone, and neither leads it nor names anybody else. */
-    private static View onlyItself(Address member, ViewId theirs, View mine) {
+    private static View onlyItself(Address member, View theirs, View mine) {
+        Address coordinator = mine.getCoord();
+        long id = theirs.getViewId().getId();
         // JGroups takes views with one id for equal, whatever their members are.
-        long number = theirs.getId() == mine.getViewId().getId() ? theirs.getId() - 1 : theirs.getId();
-        return View.create(mine.getCoord(), number, mine.getCoord(), member);
+        long number = id == mine.getViewId().getId() ? id - 1 : id;
+        // One that does not know the coordinator would not answer it, so the leader has to ask it directly. That makes
+        // it
+        // a candidate for the lead, where only a load balancer is sure to win.
+        return !theirs.containsMember(coordinator)
+                        && MemberAddress.isLoadBalancer(coordinator)
+                        && !MemberAddress.isLoadBalancer(member)
+                ? View.create(coordinator, number, member)
+                : View.create(coordinator, number, coordinator, member);
     }
 
     /** Whether the pause since the last time is over. If so, the next one begins. */

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class ViewRules {
-    /** Members with join tokens in one cluster. Leaves room for members with the secret. */
+    /** Members with join tokens in one cluster. Leaves room for members with the secret. One merge may exceed it. */
     static final int MAX_RESTRICTED = 500;
     /** How far the id of such a view may be above that of the current one. */
     private static final long MAX_RESTRICTED_STEP = 1_000;

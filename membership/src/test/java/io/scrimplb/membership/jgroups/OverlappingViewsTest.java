@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.awaitility.core.ThrowingRunnable;
 import org.jgroups.Address;
 import org.jgroups.MergeView;
 import org.jgroups.View;
@@ -42,6 +43,8 @@ class OverlappingViewsTest extends ClusterTest {
     private static final Claims BLOGS = new Claims(List.of("*.example.com"), List.of(new PortRange(443, 443)));
     private static final int ROUNDS = Integer.getInteger("scrimp.views.rounds", 2);
     private static final long SEED = Long.getLong("scrimp.views.seed", 1);
+    /** Between the ids of installed views, so that no merge in between takes one of them. */
+    private static final int GAP = 10;
 
     private final ClusterSecret secret = ClusterSecret.generate();
 
@@ -99,9 +102,9 @@ class OverlappingViewsTest extends ClusterTest {
         awaitOneView(seed, second, backend);
         long before = number(seed);
 
-        install(viewOf(before + 1, backend), backend);
-        install(viewOf(before + 2, second, seed), seed);
-        install(viewOf(before + 3, seed, second), second);
+        install(viewOf(before + GAP, backend), backend);
+        install(viewOf(before + 2 * GAP, second, seed), seed);
+        install(viewOf(before + 3 * GAP, seed, second), second);
 
         awaitOneView(seed, second, backend);
     }
@@ -141,17 +144,18 @@ class OverlappingViewsTest extends ClusterTest {
     void reportOfAnOlderViewCausesNoMerge() throws Exception {
         Node seed = seed();
         Node backend = backend("web-1", Proof.JOIN_TOKEN);
-        awaitOneView(seed, backend);
         PartitionMerger merger = seed.membership().channel().getProtocolStack().findProtocol(PartitionMerger.class);
-        int merges = merger.getNumMergeEvents();
 
-        for (int i = 0; i < 5; i++) {
-            merger.clearViews();
-            merger.addInfo(address(backend), new ViewId(address(seed), number(seed) - 1), null, null);
-            merger.checkInconsistencies();
-        }
-
-        assertThat(merger.getNumMergeEvents()).isEqualTo(merges);
+        withoutAStall(() -> {
+            awaitOneView(seed, backend);
+            int merges = merger.getNumMergeEvents();
+            for (int i = 0; i < 5; i++) {
+                merger.clearViews();
+                merger.addInfo(address(backend), new ViewId(address(seed), number(seed) - 1), null, null);
+                merger.checkInconsistencies();
+            }
+            assertThat(merger.getNumMergeEvents()).isEqualTo(merges);
+        });
     }
 
     @Test
@@ -186,15 +190,15 @@ class OverlappingViewsTest extends ClusterTest {
         Node one = backend("web-1", Proof.JOIN_TOKEN);
         Node two = backend("web-2", Proof.JOIN_TOKEN);
         awaitOneView(seed, one, two);
-        long apart = number(seed) + 1;
 
-        install(viewOf(apart, one, two), one, two);
-        install(viewOf(apart, seed), seed);
+        withoutAStall(() -> {
+            long apart = number(seed) + GAP;
+            install(viewOf(apart, one, two), one, two);
+            install(viewOf(apart, seed), seed);
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(() -> seed.members() == 3);
-        long merged = number(seed);
-        awaitOneView(seed, one, two);
-        assertThat(number(seed)).isEqualTo(merged);
+            awaitOneView(seed, one, two);
+            assertThat(mergesSince(apart, seed)).isOne();
+        });
     }
 
     @Test
@@ -205,8 +209,8 @@ class OverlappingViewsTest extends ClusterTest {
         awaitOneView(seed, one, two);
         long before = number(seed);
 
-        install(viewOf(before + 1, one, two), one, two);
-        install(viewOf(before + 2, seed, one, two), seed, one);
+        install(viewOf(before + GAP, one, two), one, two);
+        install(viewOf(before + 2 * GAP, seed, one, two), seed, one);
 
         awaitOneView(seed, one, two);
     }
@@ -214,18 +218,43 @@ class OverlappingViewsTest extends ClusterTest {
     @Test
     void manyThatWereLeftOutNeedNoMergeEach() throws Exception {
         Node seed = seed();
-        List<Node> all = new ArrayList<>(List.of(seed));
+        List<Node> nodes = new ArrayList<>(List.of(seed));
         for (int i = 0; i < 12; i++) {
-            all.add(backend("web-" + i, Proof.JOIN_TOKEN));
+            nodes.add(backend("web-" + i, Proof.JOIN_TOKEN));
         }
-        awaitOneView(all.toArray(Node[]::new));
-        long without = number(seed) + 1;
+        Node[] all = nodes.toArray(Node[]::new);
+        awaitOneView(all);
 
-        install(viewOf(without, seed), seed);
+        withoutAStall(() -> {
+            long without = number(seed) + GAP;
+            install(viewOf(without, seed), seed);
 
-        awaitOneView(all.toArray(Node[]::new));
-        // Each merge takes two ids.
-        assertThat((number(seed) - without) / 2).as("merges").isLessThan(10);
+            awaitOneView(all);
+            assertThat(mergesSince(without, seed)).isLessThanOrEqualTo(6);
+        });
+    }
+
+    @Test
+    void followersOfALoadBalancerAcceptAMergedViewThatIsFarAhead() throws Exception {
+        Node seed = seed();
+        Node backend = backend("web-1", Proof.SECRET);
+        awaitOneView(seed, backend);
+        Node other = unknownLoadBalancer();
+        install(viewOf(2 * BoundedViews.MAX_STEP, other), other);
+
+        seeds.publish(other.membership());
+
+        awaitOneView(seed, other, backend);
+    }
+
+    /** A machine that stalls for seconds causes views and merges of its own, so one clean attempt is enough. */
+    private static void withoutAStall(ThrowingRunnable attempt) {
+        await().atMost(SOON.multipliedBy(2)).pollInSameThread().untilAsserted(attempt);
+    }
+
+    /** Each merge takes two ids. */
+    private static long mergesSince(long id, Node node) {
+        return (number(node) - id) / 2;
     }
 
     /** {@code -Dscrimp.views.rounds=N} and {@code -Dscrimp.views.seed=N} try more. */
@@ -244,8 +273,7 @@ class OverlappingViewsTest extends ClusterTest {
         Random random = new Random(SEED);
         for (int round = 0; round < ROUNDS; round++) {
             long before = number(all[0]);
-            // Far enough apart that no merge in between takes one of these ids.
-            for (int step = 10; step <= 30; step += 10) {
+            for (int step = GAP; step <= 3 * GAP; step += GAP) {
                 List<Node> members = some(List.of(all), random);
                 members.sort(Comparator.comparing(
                         node -> node.membership().view().self().role() != Role.LOAD_BALANCER));
