@@ -31,7 +31,7 @@ final class RoutingScaleTest {
     private static final int FEW = 10;
     private static final int MANY = 10_000;
     private static final int LOOPS = 2;
-    private static final int SWAPS = 20;
+    private static final int SWAPS = 40;
     private static final int ROUNDS = 1_000;
 
     static void tell(String name, String format, Object... values) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The promises of the orchestrator, in seeded simulations. {@code -Dscrimp.test.seeds=N} runs more of them. */
 class PromisesTest {
-    private static final int SEEDS = Integer.getInteger("scrimp.test.seeds", 10);
+    private static final int SEEDS = Integer.getInteger("scrimp.test.seeds", 20);
     private static final List<String> WORK =
             IntStream.range(0, 40).mapToObj(i -> "member" + i).toList();
 

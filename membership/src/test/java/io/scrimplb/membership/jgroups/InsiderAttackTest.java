@@ -114,8 +114,8 @@ class InsiderAttackTest extends AttackTest {
     @Test
     void messagesWaitingForEarlierOnesAreBounded() throws Exception {
         long before = LiveHeap.bytes();
-        // The first message is missing forever: 600 times 60 kB, which is 36 MB at each of five members.
-        for (int i = 0; i < 600; i++) {
+        // The first message is missing forever: 1,500 times 60 kB, which is 90 MB at each of five members.
+        for (int i = 0; i < 1_500; i++) {
             say(new BytesMessage(of(lb1), new byte[60_000])
                     .putHeader(UNICAST, UnicastHeader3.createDataHeader(i + 20, (short) 77, i == 0)));
             say(new BytesMessage(null, new byte[60_000]).putHeader(NAKACK, NakAckHeader2.createMessageHeader(i + 20)));
