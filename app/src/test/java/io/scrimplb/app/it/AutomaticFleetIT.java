@@ -172,7 +172,7 @@ class AutomaticFleetIT {
                     .start();
         }
         startPrometheus(prometheus);
-        // Only now: all start at once, as after a power cut, so clusters are founded side by side and have to merge.
+        // All members start at once, as after a power cut. So several may found a cluster, and have to merge.
         running.values().forEach(balancer -> balancer.awaitLog("load balancer ready"));
         for (String host : FIRST) {
             Waiting.until(

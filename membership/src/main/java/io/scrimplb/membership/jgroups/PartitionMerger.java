@@ -52,7 +52,7 @@ final class PartitionMerger extends MERGE3 {
     private final AtomicLong lastContact = longAgo();
     private final AtomicLong lastAnswer = longAgo();
     private final AtomicLong lastIntroduction = longAgo();
-    /** Its own, so that members with join tokens cannot use up the turns of the others. */
+    /** Members with join tokens have their own pause, so that they cannot delay the others. */
     private final AtomicLong lastRestrictedIntroduction = longAgo();
 
     /**
@@ -63,8 +63,8 @@ final class PartitionMerger extends MERGE3 {
         this.addresses = addresses;
         this.rules = rules;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
-        // Above its limit JGroups drops the lowest addresses, which are the load balancers. Connections are limited
-        // anyway.
+        // No limit: JGroups would drop the lowest addresses, which are the load balancers.
+        // The limit on connections bounds the number of participants.
         setMaxParticipantsInMerge(0);
         setIntervals(1);
     }
@@ -204,9 +204,8 @@ final class PartitionMerger extends MERGE3 {
         long id = theirs.getViewId().getId();
         // JGroups takes views with one id for equal, whatever their members are.
         long number = id == mine.getViewId().getId() ? id - 1 : id;
-        // One that does not know the coordinator would not answer it, so the leader has to ask it directly. That makes
-        // it
-        // a candidate for the lead, where only a load balancer is sure to win.
+        // A member does not answer a coordinator that it does not know, so the leader has to ask it directly.
+        // JGroups may then choose it as the leader, unless it is a backend and the coordinator is a load balancer.
         return !theirs.containsMember(coordinator)
                         && MemberAddress.isLoadBalancer(coordinator)
                         && !MemberAddress.isLoadBalancer(member)
