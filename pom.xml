@@ -48,9 +48,9 @@
     <grpc.version>1.76.0</grpc.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <!-- Checks that only warn fail no build, and take half of the compiler's time. The profile "warnings" runs them too. -->
-    <scrimp.error-prone.warnings>-XepDisableAllWarnings</scrimp.error-prone.warnings>
-    <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.warnings} -XepExcludedPaths:.*/(src/test/java|generated-test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
+    <!-- Only NullAway. The other checks double the compiler's time: the profiles "full" and "warnings" run them. -->
+    <scrimp.error-prone.checks>-XepDisableAllChecks</scrimp.error-prone.checks>
+    <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.checks} -XepExcludedPaths:.*/(src/test/java|generated-test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
     <!--
       Can be overridden by a module or on the command line. The quick compiler alone (TieredStopAtLevel) saves two fifths of the
       processor time: most classes run too briefly for the optimising one to pay. Every Netty buffer is tracked. To see where a
@@ -58,6 +58,7 @@
       used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
     <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading</scrimp.test.jvm>
+    <scrimp.test.full>false</scrimp.test.full>
   </properties>
 
   <dependencyManagement>
@@ -415,7 +416,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${scrimp.test.jvm}</argLine>
+            <argLine>${scrimp.test.jvm} -Dscrimp.test.full=${scrimp.test.full}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- Most tests wait for the network or a timeout: these virtual machines share the classes. -->
             <forkCount>6</forkCount>
@@ -428,7 +429,7 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${scrimp.test.jvm}</argLine>
+            <argLine>${scrimp.test.jvm} -Dscrimp.test.full=${scrimp.test.full}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- They wait for other processes most of the time. Each takes ports of its own. -->
             <forkCount>4</forkCount>
@@ -557,9 +558,17 @@
       </build>
     </profile>
     <profile>
+      <!-- For CI: all tests in their full size (see TestSize), and every check of Error Prone that can fail a build. -->
+      <id>full</id>
+      <properties>
+        <scrimp.test.full>true</scrimp.test.full>
+        <scrimp.error-prone.checks>-XepDisableAllWarnings</scrimp.error-prone.checks>
+      </properties>
+    </profile>
+    <profile>
       <id>warnings</id>
       <properties>
-        <scrimp.error-prone.warnings>-XepDisableWarningsInGeneratedCode</scrimp.error-prone.warnings>
+        <scrimp.error-prone.checks>-XepDisableWarningsInGeneratedCode</scrimp.error-prone.checks>
       </properties>
     </profile>
   </profiles>

@@ -32,6 +32,7 @@ import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Upstream;
+import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -51,7 +52,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class CompiledSpecTest {
     private static final TlsContextFactory NO_TLS = new TlsContextFactory(List.of(TlsLibrary.JDK));
 
-    private static final int STEPS = 400;
+    private static final int STEPS = TestSize.of(150, 400);
 
     private static Snapshot snapshot(CompiledSpec compiled, Map<String, ListenerHandle> handles) {
         Map<ListenerHandle, ListenerSpec> specs = new HashMap<>();

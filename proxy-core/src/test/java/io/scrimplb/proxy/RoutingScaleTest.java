@@ -12,6 +12,7 @@ import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.TestSize;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -31,8 +32,8 @@ final class RoutingScaleTest {
     private static final int FEW = 10;
     private static final int MANY = 10_000;
     private static final int LOOPS = 2;
-    private static final int SWAPS = 40;
-    private static final int ROUNDS = 1_000;
+    private static final int SWAPS = TestSize.of(12, 40);
+    private static final int ROUNDS = TestSize.of(300, 1_000);
 
     static void tell(String name, String format, Object... values) {
         System.out.println("FIGURE " + name + ": " + String.format(Locale.ROOT, format, values));

@@ -11,6 +11,7 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.TestSize;
 import java.nio.charset.StandardCharsets;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class JsonTreesTest {
-    private static final int CHANGES = 20_000;
+    private static final int CHANGES = TestSize.of(5_000, 20_000);
 
     private final JsonTrees trees = new JsonTrees();
     private final JsonMapper reference = JsonMapper.builder(JsonFactory.builder()

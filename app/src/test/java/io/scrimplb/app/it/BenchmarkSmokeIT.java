@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,6 +84,7 @@ class BenchmarkSmokeIT {
         Scrimp benchmark = start(
                 DIRECTORY.resolve("run").toString(),
                 "--quick",
+                "--rounds=" + TestSize.of(2, 3),
                 "--peers=nginx",
                 "--jar=" + Rig.jar(),
                 "--java=" + Rig.thisJava(),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -28,9 +29,13 @@ import org.junit.jupiter.api.io.TempDir;
 /** Bodies far bigger than the memory of the load balancer: they pass, and they wait where they must. */
 @Timeout(120)
 class BigBodiesIT {
-    private static final long GIGABYTE = 1L << 30;
     private static final long MEGABYTE = 1L << 20;
-    private static final long HTTP2_UPLOAD = 512 * MEGABYTE;
+
+    /** More than the load balancer may hold, in either size. */
+    private static final long BODY = TestSize.of(256, 1_024) * MEGABYTE;
+
+    private static final long HTTP2_UPLOAD = TestSize.of(256, 512) * MEGABYTE;
+
     /** Heap and direct memory are 80 MB, the JVM itself needs the rest. */
     private static final long MOST_KIB = 200 * 1024;
 
@@ -72,17 +77,17 @@ class BigBodiesIT {
     }
 
     @Test
-    void aGigabytePassesBothWaysInFlatMemory() throws Exception {
+    void aLargeBodyPassesBothWaysInFlatMemory() throws Exception {
         long before = memory.nowKiB();
-        long expected = origin.checksum(GIGABYTE);
+        long expected = origin.checksum(BODY);
         long start = System.nanoTime();
-        assertThat(download(GIGABYTE)).isEqualTo(expected);
+        assertThat(download(BODY)).isEqualTo(expected);
         Duration down = Figures.since(start);
 
         start = System.nanoTime();
         try (Socket socket = connect()) {
-            BigBodyEndpoint.head(socket, "PUT /upload HTTP/1.1\r\nHost: big.test\r\nContent-Length: " + GIGABYTE);
-            long sent = origin.send(socket.getOutputStream(), GIGABYTE, new AtomicLong());
+            BigBodyEndpoint.head(socket, "PUT /upload HTTP/1.1\r\nHost: big.test\r\nContent-Length: " + BODY);
+            long sent = origin.send(socket.getOutputStream(), BODY, new AtomicLong());
             assertThat(sent).isEqualTo(expected);
             Map<String, String> head = head(socket.getInputStream());
             byte[] body = socket.getInputStream().readNBytes(Integer.parseInt(head.get("content-length")));
@@ -90,11 +95,11 @@ class BigBodiesIT {
         }
         Duration up = Figures.since(start);
 
-        Figures.tell("1 GB download", down);
-        Figures.tell("1 GB upload", up);
+        Figures.tell("download of " + BODY / MEGABYTE + " MB", down);
+        Figures.tell("upload of " + BODY / MEGABYTE + " MB", up);
         Figures.tell(
                 "resident memory with -Xmx48m -XX:MaxDirectMemorySize=32m",
-                before / 1024 + " MB before, at most " + memory.mostKiB() / 1024 + " MB during 1 GB each way");
+                before / 1024 + " MB before, at most " + memory.mostKiB() / 1024 + " MB meanwhile");
         assertThat(memory.mostKiB()).isLessThan(MOST_KIB);
         assertThat(memory.mostKiB() - before).as("growth, KiB").isLessThan(GROWTH_KIB);
     }
@@ -132,7 +137,7 @@ class BigBodiesIT {
     void aReaderThatStopsReadingStopsTheOrigin() throws Exception {
         long before = origin.written();
         try (Socket socket = connect()) {
-            BigBodyEndpoint.head(socket, "GET /" + GIGABYTE + " HTTP/1.1\r\nHost: big.test");
+            BigBodyEndpoint.head(socket, "GET /" + BODY + " HTTP/1.1\r\nHost: big.test");
             head(socket.getInputStream());
             AtomicLong last = new AtomicLong(-1);
             Awaitility.await("the origin cannot write on")

@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FailureIT {
     private static final Duration KILLED = Duration.ofSeconds(3);
     private static final Duration HUNG = Duration.ofSeconds(10);
-    private static final int KILLS = 3;
+    private static final int KILLS = TestSize.of(1, 3);
     private static final int REQUESTS_PER_SECOND = 500;
 
     @RegisterExtension

@@ -22,6 +22,7 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.seed.SeedProviders;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * application. {@code -Dscrimp.hostile.seconds=600} makes that take longer, {@code -Dscrimp.hostile.seed=1} repeats a run.
  */
 class HostileMemberIT {
-    private static final Duration TIME = Duration.ofSeconds(Long.getLong("scrimp.hostile.seconds", 6));
+    private static final Duration TIME = Duration.ofSeconds(Long.getLong("scrimp.hostile.seconds", TestSize.of(3, 6)));
     private static final long SEED = Long.getLong("scrimp.hostile.seed", 20261218);
 
     /** What is alive of the load balancer's 128 MB after a collection. */

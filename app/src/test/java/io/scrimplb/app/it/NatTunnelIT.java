@@ -7,6 +7,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,11 +22,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Backends that load balancers cannot reach. The full sizes: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
+ * Backends that load balancers cannot reach. For a hard trial: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
  */
 @Timeout(600)
 class NatTunnelIT {
-    private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", 40) * 1_000_000;
+    private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", TestSize.of(10, 40)) * 1_000_000;
 
     /** By default long enough for the cluster to drop the backend. */
     private static final Duration OUTAGE = Duration.ofSeconds(Long.getLong("scrimp.test.outage-seconds", 4));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.it.DatabaseRelay.Loses;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -30,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PostgresFleetIT {
     private static final boolean REAL_TIMES = Boolean.getBoolean("scrimp.test.real-times");
     private static final Duration PATIENCE = Duration.ofSeconds(REAL_TIMES ? 120 : 60);
-    private static final int CHANGES = REAL_TIMES ? 1_000 : 150;
+    private static final int CHANGES = REAL_TIMES ? 1_000 : TestSize.of(45, 150);
     private static final String BLOG = "applications/blog";
 
     @RegisterExtension

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -19,10 +20,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** The only load balancer is replaced by a new process, while each client comes with a new connection. */
 @Timeout(600)
 class ReplaceIT {
-    private static final int ROUNDS = Integer.getInteger("scrimp.replace.rounds", 3);
-    private static final int REQUESTS_PER_SECOND = Integer.getInteger("scrimp.replace.rate", 250);
+    private static final int ROUNDS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 3));
+    private static final int REQUESTS_PER_SECOND = Integer.getInteger("scrimp.replace.rate", TestSize.of(100, 250));
     /** A handshake costs the client more than the load balancer. */
-    private static final int HANDSHAKES_PER_SECOND = Integer.getInteger("scrimp.replace.tls-rate", 50);
+    private static final int HANDSHAKES_PER_SECOND = Integer.getInteger("scrimp.replace.tls-rate", TestSize.of(15, 50));
 
     /** Requests on connections that are kept open. */
     private static final int KEPT_PER_SECOND = 50;

@@ -26,9 +26,16 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * processes said; when it passed it makes sure that none of them printed a stack trace.
  */
 final class Rig implements AfterEachCallback {
-    /** As small as an operator would make it, and quick to start. */
-    static final List<String> SMALL_JVM =
-            List.of("-Xmx64m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dscrimp.warm-up.limit-millis=0");
+    /**
+     * As small as an operator would make it, and quick to start. Most code of a process that lives for seconds runs too seldom to be
+     * worth compiling: five times the usual threshold saves an eighth of its processor time.
+     */
+    static final List<String> SMALL_JVM = List.of(
+            "-Xmx64m",
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-XX:CompileThresholdScaling=5",
+            "-Dscrimp.warm-up.limit-millis=0");
 
     /** Without this the processes of a build that was started with nohup, or with & in a script, ignore HUP or INT. */
     private static final List<String> DEFAULT_SIGNALS = whereItRuns("env", "--default-signal=HUP,INT");

@@ -13,6 +13,7 @@ import io.scrimplb.app.registry.ListenerTlsPolicy;
 import io.scrimplb.app.runtime.ListenDefaults;
 import io.scrimplb.app.runtime.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.TestSize;
 import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -40,8 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class RolloutIT {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int STORY_REQUESTS = 10_000;
-    private static final int CANARY_REQUESTS = 100_000;
+    private static final int STORY_REQUESTS = TestSize.of(3_000, 10_000);
+    private static final int CANARY_REQUESTS = TestSize.of(30_000, 100_000);
     private static final int CLIENTS = 10_000;
 
     /** Requests that are sent before the first answer is read. */

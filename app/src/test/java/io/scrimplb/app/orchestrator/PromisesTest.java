@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.orchestrator.Ledger.Machine;
 import io.scrimplb.app.orchestrator.Ledger.State;
 import io.scrimplb.app.orchestrator.Simulation.Node;
+import io.scrimplb.testing.TestSize;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -19,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The promises of the orchestrator, in seeded simulations. {@code -Dscrimp.test.seeds=N} runs more of them. */
 class PromisesTest {
-    private static final int SEEDS = Integer.getInteger("scrimp.test.seeds", 20);
+    private static final int SEEDS = Integer.getInteger("scrimp.test.seeds", TestSize.of(6, 20));
     private static final List<String> WORK =
             IntStream.range(0, 40).mapToObj(i -> "member" + i).toList();
 

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyServer;
 import io.scrimplb.testing.LiveHeap;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.TestSize;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.List;
@@ -23,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class HostileAnnouncementsTest {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
-    private static final int ROUNDS = 40;
+    private static final int ROUNDS = TestSize.of(10, 40);
     /** Heap of the registry, the spec and its compiled form. */
     private static final long MAX_HEAP_BYTES = 32L << 20;
     /** Processor time until an announcement is in force; about 400 ms on a small machine. */

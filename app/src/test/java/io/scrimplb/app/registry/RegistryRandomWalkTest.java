@@ -10,6 +10,7 @@ import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.TestSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -26,7 +27,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks invariants after each step of random joins, leaves, edits, suspicions, network failures and pauses. */
 @Timeout(60)
 class RegistryRandomWalkTest {
-    private static final int STEPS = 1_500;
+    private static final int STEPS = TestSize.of(300, 1_500);
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 42, 20261121})

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -260,7 +261,7 @@ class RegistryTokenTest {
                 ports(PortRange.of(8080)),
                 new Claims(List.of("a.example.com"), List.of(PortRange.of(8081))));
         List<String> present = new ArrayList<>();
-        for (int step = 0; step < 400; step++) {
+        for (int step = 0; step < TestSize.of(100, 400); step++) {
             if (random.nextInt(4) == 0 && !present.isEmpty()) {
                 cluster.leave(present.remove(random.nextInt(present.size())));
             } else {

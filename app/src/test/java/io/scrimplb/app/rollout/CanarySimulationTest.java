@@ -3,6 +3,7 @@ package io.scrimplb.app.rollout;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -13,10 +14,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** How often the automatic roll-out is wrong, with its default settings. Prints the table of {@code versions.md}. */
+/** How often the automatic roll-out is wrong, with its default settings. In the full size, it prints the table of {@code versions.md}. */
 @Timeout(240)
 class CanarySimulationTest {
-    private static final int SEEDS = 1_000;
+    private static final int SEEDS = TestSize.of(200, 1_000);
     private static final int MAX_SECONDS = 900;
     private static final double USUAL_ERRORS = 0.005;
     private static final double MEDIAN_NANOS = 40e6;
@@ -31,7 +32,7 @@ class CanarySimulationTest {
      * @param errors share of the new version's requests that fail
      * @param slower factor of its response times
      * @param rate requests in a second, to both versions
-     * @param leastPromoted of all seeds; and so on
+     * @param leastPromoted of 1,000 seeds; and so on
      */
     record Case(
             String name,
@@ -99,9 +100,13 @@ class CanarySimulationTest {
                 rolledBack.isEmpty() ? "-" : rolledBack.get(rolledBack.size() / 2),
                 unmoved);
 
-        assertThat(promoted).isBetween(version.leastPromoted(), version.leastPromoted() == 0 ? 0 : SEEDS);
-        assertThat(quickly).isGreaterThanOrEqualTo(version.leastQuicklyRolledBack());
-        assertThat(unmoved).isGreaterThanOrEqualTo(version.leastUnmoved());
+        assertThat(promoted).isBetween(ofSeeds(version.leastPromoted()), version.leastPromoted() == 0 ? 0 : SEEDS);
+        assertThat(quickly).isGreaterThanOrEqualTo(ofSeeds(version.leastQuicklyRolledBack()));
+        assertThat(unmoved).isGreaterThanOrEqualTo(ofSeeds(version.leastUnmoved()));
+    }
+
+    private static int ofSeeds(int ofThousand) {
+        return ofThousand * SEEDS / 1_000;
     }
 
     private static int[] buckets(double slower) {

@@ -2,6 +2,7 @@ package io.scrimplb.app.rollout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.TestSize;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(120)
 class RolloutSimulationTest {
-    private static final int SEEDS = 1_000;
+    private static final int SEEDS = TestSize.of(150, 1_000);
     private static final int SECONDS = 120;
     private static final int BALANCERS = 3;
     private static final List<String> VERSIONS = List.of("1.0.1", "1.0.2", "1.1.0", "1.1.1", "2.0.0", "0.9.0");

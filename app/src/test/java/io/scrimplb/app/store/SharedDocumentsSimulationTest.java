@@ -2,6 +2,7 @@ package io.scrimplb.app.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.TestSize;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.Test;
  * -Dscrimp.seed=…}.
  */
 final class SharedDocumentsSimulationTest {
-    private static final int HISTORIES = Integer.getInteger("scrimp.histories", 25);
+    private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(8, 25));
     private static final List<DocumentKey> KEYS = List.of(
             DocumentKey.parse("applications/blog"),
             DocumentKey.parse("applications/shop"),

@@ -7,6 +7,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -151,7 +152,7 @@ class StrangersAttackTest extends AttackTest {
     @ValueSource(booleans = {true, false})
     void thousandsOfConnectionsWithRandomBytesDoNotPreventJoining(boolean secured) throws Exception {
         cluster(secured);
-        int connections = secured ? 10_000 : 3_000;
+        int connections = secured ? TestSize.of(3_000, 10_000) : 3_000;
         AtomicInteger count = new AtomicInteger();
         Random seeds = new Random(20261126);
         List<Random> randoms =

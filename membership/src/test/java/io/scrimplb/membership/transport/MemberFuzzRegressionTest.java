@@ -2,6 +2,7 @@ package io.scrimplb.membership.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.TestSize;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Random;
@@ -10,7 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs the seeds of the fuzzer, and random changes of them, through the same targets in every build. */
 final class MemberFuzzRegressionTest {
-    private static final int CHANGES = 3_000;
+    private static final int CHANGES = TestSize.of(600, 3_000);
 
     @ParameterizedTest
     @EnumSource

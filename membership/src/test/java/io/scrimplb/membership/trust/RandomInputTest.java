@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.TestSize;
 import java.nio.charset.StandardCharsets;
 import java.security.KeyPair;
 import java.security.cert.CertificateException;
@@ -23,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * granted than before.
  */
 class RandomInputTest {
-    private static final int ROUNDS = 2000;
+    private static final int ROUNDS = TestSize.of(500, 2000);
     private static final ClusterSecret SECRET = ClusterSecret.generate();
     private static final KeyPair AUTHORITY_KEY = CertificateSigner.authorityKey(SECRET);
     private static final ClusterAuthority AUTHORITY = ClusterAuthority.of(AUTHORITY_KEY.getPublic());

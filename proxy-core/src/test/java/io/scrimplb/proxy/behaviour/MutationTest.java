@@ -8,6 +8,7 @@ import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 class MutationTest {
     private static final long SEED = 20261121;
-    private static final int ROUNDS = 400;
+    private static final int ROUNDS = TestSize.of(120, 400);
     private static final List<String> TROUBLE = List.of(
             "\r",
             "\n",

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ReceivedBody.Framing;
+import io.scrimplb.testing.TestSize;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 class RandomExchangeTest {
     private static final long SEED = 4711;
-    private static final int CONNECTIONS = 40;
+    private static final int CONNECTIONS = TestSize.of(12, 40);
     private static final int REQUESTS = 25;
     private static final List<String> METHODS = List.of("GET", "POST", "PUT", "HEAD", "DELETE");
 

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.WebSocketClient;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
@@ -21,18 +22,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Replaces the routing table a thousand times while requests, WebSockets, a TCP session and a slow download are running.
+ * Replaces the routing table hundreds of times while requests, WebSockets, a TCP session and a slow download are running.
  * Endpoints join and leave, and routes and listeners change. Nothing may fail or close, and all bytes must arrive.
  */
 @Timeout(180)
 class SwapTest {
-    private static final int SWAPS = 1000;
+    private static final int SWAPS = TestSize.of(200, 1000);
     private static final int WEB_SOCKETS = 100;
     private static final int CLIENTS = 4;
     /** Least number of requests between two swaps. */
     private static final int REQUESTS_PER_SWAP = 2;
 
-    private static final long DOWNLOAD = 100L << 20;
+    private static final long DOWNLOAD = SWAPS * (100L << 10);
     private static final long SEED = 3;
 
     @RegisterExtension
@@ -89,7 +90,7 @@ class SwapTest {
     }
 
     @EveryTransport
-    void aThousandSwapsCostNothing(Transport transport) throws Exception {
+    void swapsCostNothing(Transport transport) throws Exception {
         proxy.on(transport).loops(2).start(spec(0));
         List<WebSocketClient> sockets = openWebSockets();
         PacedDownload download = PacedDownload.start(proxy.client(), "files.test", DOWNLOAD / SWAPS);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.h1.H1UnderTest.Verdict;
 import io.scrimplb.proxy.h1.reference.NotHttp;
 import io.scrimplb.proxy.h1.reference.ReferenceReader;
+import io.scrimplb.testing.TestSize;
 import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.Optional;
@@ -25,7 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class FuzzRegressionTest {
     private static final int MAX_CHANGED_BYTES = 2000;
-    private static final int CHANGES_PER_SEED = 5;
+    private static final int CHANGES_PER_SEED = TestSize.of(2, 5);
 
     @TestFactory
     Stream<DynamicNode> namedInputsAreReadAlikeByAllReaders() {

@@ -1,0 +1,18 @@
+package io.scrimplb.testing;
+
+/**
+ * How many rounds, requests or bytes a test takes. {@code mvn verify} runs every test, in the small size. {@code mvn verify -Pfull},
+ * which CI runs, takes the full size, and so finds rarer faults.
+ *
+ * <p>Use it only where more of the same makes a fault more likely to show. A size that must exceed a limit has one value.
+ */
+public final class TestSize {
+    private static final boolean FULL = Boolean.getBoolean("scrimp.test.full");
+
+    private TestSize() {}
+
+    /** The size for this build. The test must be able to fail with both. */
+    public static int of(int small, int full) {
+        return FULL ? full : small;
+    }
+}
