@@ -83,13 +83,13 @@ final class BoundedViews extends GMS {
             case GmsHeader.JOIN_RSP:
                 return message.hasArray() && joins(message);
             case GmsHeader.VIEW:
-                return message.hasArray() && carriesView(message, false);
+                return message.hasArray() && carriesView(header, message);
             case GmsHeader.INSTALL_MERGE_VIEW, GmsHeader.MERGE_RSP:
                 // Without an id, JGroups would take it for the current merge.
                 return header.getMergeId() != null
                         && (message.getLength() == 0
                                 ? header.isMergeRejected()
-                                : message.hasArray() && carriesView(message, true) && isWithinReach(header, message));
+                                : message.hasArray() && carriesView(header, message));
             case GmsHeader.MERGE_REQ, GmsHeader.CANCEL_MERGE, GmsHeader.GET_DIGEST_REQ:
                 return header.getMergeId() != null;
             case GmsHeader.GET_DIGEST_RSP:
@@ -112,14 +112,15 @@ final class BoundedViews extends GMS {
                 || (next != null && possible(next, false) && known(answer.getDigest(), next));
     }
 
-    private boolean carriesView(Message message, boolean whole) {
+    private boolean carriesView(GmsHeader header, Message message) {
         Tuple<View, Digest> read = readViewAndDigest(message.getArray(), message.getOffset(), message.getLength());
         if (read == null || read.val1() == null) {
             return false;
         }
         View next = read.val1();
+        boolean whole = header.getType() != GmsHeader.VIEW;
         boolean restricted = !message.getSrc().equals(local_addr) && rules.restricted(message.getSrc());
-        if (restricted && !whole && !rules.near(next.getViewId().getId(), view)) {
+        if (restricted && !isWithinReach(header, next.getViewId().getId())) {
             return false;
         }
         if (next instanceof DeltaView delta) {
@@ -136,18 +137,15 @@ final class BoundedViews extends GMS {
                 && known(read.val2(), next);
     }
 
-    /** A member with a join token that leads a merge may raise the id no further than one that takes part. */
-    private boolean isWithinReach(GmsHeader header, Message message) {
-        View now = view;
-        if (header.getType() != GmsHeader.INSTALL_MERGE_VIEW
-                || now == null
-                || message.getSrc().equals(local_addr)
-                || !rules.restricted(message.getSrc())) {
-            return true;
-        }
-        View next = readViewAndDigest(message.getArray(), message.getOffset(), message.getLength())
-                .val1();
-        return next.getViewId().getId() <= now.getViewId().getId() + ViewRules.MAX_MERGE_STEP;
+    /** Whether a member with a join token may raise the id of the view that far. */
+    private boolean isWithinReach(GmsHeader header, long id) {
+        return switch (header.getType()) {
+            case GmsHeader.VIEW -> rules.near(id, view);
+            case GmsHeader.INSTALL_MERGE_VIEW -> rules.withinOneMerge(id, view);
+            // MergeSteps lowers the id of an answer.
+            case GmsHeader.MERGE_RSP -> true;
+            default -> false;
+        };
     }
 
     private boolean carriesDigest(Message message) {

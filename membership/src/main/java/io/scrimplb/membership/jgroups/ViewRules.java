@@ -67,6 +67,11 @@ final class ViewRules {
         return own == null || number <= own.getViewId().getId() + MAX_RESTRICTED_STEP;
     }
 
+    /** Whether a member with a join token may give this id to a merged view: see {@link #MAX_MERGE_STEP}. */
+    boolean withinOneMerge(long number, @Nullable View own) {
+        return own == null || number <= own.getViewId().getId() + MAX_MERGE_STEP;
+    }
+
     /**
      * A member's view as it counts in a merge. Ids only grow, so a member with a join token could use up all of them at
      * once. Its view is not refused, because an honest partition may be far ahead: that takes several merges then.

@@ -14,6 +14,7 @@ import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -25,10 +26,14 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.jgroups.Address;
+import org.jgroups.BytesMessage;
 import org.jgroups.MergeView;
 import org.jgroups.View;
 import org.jgroups.ViewId;
 import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.protocols.pbcast.GMS.GmsHeader;
+import org.jgroups.util.ByteArrayDataOutputStream;
+import org.jgroups.util.MergeId;
 import org.jgroups.util.MutableDigest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -45,6 +50,9 @@ class OverlappingViewsTest extends ClusterTest {
     private static final long SEED = Long.getLong("scrimp.views.seed", 1);
     /** Between the ids of installed views, so that no merge in between takes one of them. */
     private static final int GAP = 10;
+
+    /** The flag with which JGroups says that a message has a view. */
+    private static final short VIEW_PRESENT = 1;
 
     private final ClusterSecret secret = ClusterSecret.generate();
 
@@ -171,6 +179,36 @@ class OverlappingViewsTest extends ClusterTest {
         assertThat(number(seed)).isLessThan(100 * ViewRules.MAX_MERGE_STEP);
         hostile.crash();
         awaitOneView(seed, backend("web-2", Proof.JOIN_TOKEN));
+    }
+
+    @Test
+    void backendWithAJoinTokenThatLeadsAMergeCannotUseUpTheViewIds() throws Exception {
+        Node seed = seed();
+        Node hostile = backend("web-1", Proof.JOIN_TOKEN);
+        Node victim = backend("web-2", Proof.JOIN_TOKEN);
+        awaitOneView(seed, hostile, victim);
+
+        assertThat(refusesMergedView(victim, hostile, ViewRules.MAX_MERGE_STEP / 2))
+                .isFalse();
+        assertThat(refusesMergedView(victim, hostile, ViewRules.MAX_MERGE_STEP * 2))
+                .isTrue();
+    }
+
+    /** Hands it to the protocol directly, because the leader's messages only get there while the cluster has no load balancer. */
+    private static boolean refusesMergedView(Node receiver, Node leader, long idsAhead) throws IOException {
+        BoundedViews views = (BoundedViews) views(receiver);
+        View merged =
+                new View(address(leader), number(receiver) + idsAhead, List.of(address(leader), address(receiver)));
+        ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(512);
+        out.writeShort(VIEW_PRESENT);
+        merged.writeTo(out);
+        long before = views.refusedMessages();
+        views.handle(
+                new GmsHeader(GmsHeader.INSTALL_MERGE_VIEW).mergeId(MergeId.create(address(leader))),
+                new BytesMessage(address(receiver))
+                        .setArray(out.buffer(), 0, out.position())
+                        .setSrc(address(leader)));
+        return views.refusedMessages() > before;
     }
 
     @Test
