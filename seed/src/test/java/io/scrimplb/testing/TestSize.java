@@ -4,7 +4,7 @@ package io.scrimplb.testing;
  * How many rounds, requests or bytes a test takes. {@code mvn verify} runs every test, in the small size. {@code mvn verify -Pfull},
  * which CI runs, takes the full size, and so finds rarer faults.
  *
- * <p>Use it only where more of the same makes a fault more likely to show. A size that must exceed a limit has one value.
+ * <p>Use it where more makes a fault more likely to show. If a size must exceed a limit, both values must.
  */
 public final class TestSize {
     private static final boolean FULL = Boolean.getBoolean("scrimp.test.full");

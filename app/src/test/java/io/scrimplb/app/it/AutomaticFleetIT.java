@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * All parts together, each on a host of its own: two name servers behind a virtual IP, three load balancers with orchestrators, PostgreSQL,
- * Prometheus and a client. Five backends share a host.
+ * Prometheus and a client. The backends share a host.
  */
 @Timeout(600)
 class AutomaticFleetIT {
@@ -31,6 +33,7 @@ class AutomaticFleetIT {
     private static final String ZONE = "lb.example.com";
     private static final String VIRTUAL = Fabric.PRIVATE + "100";
     private static final String TOKEN = "admin-token-of-the-whole-fleet-test";
+    private static final int BACKENDS = TestSize.of(2, 5);
     private static final List<String> FIRST = List.of("lb1", "lb2", "lb3");
     private static final List<String> SPARE = List.of("new1", "new2", "new3", "new4");
     private static final List<String> HOSTS = Stream.of(FIRST, SPARE, List.of("dns1", "dns2", "data", "apps", "client"))
@@ -152,8 +155,10 @@ class AutomaticFleetIT {
                 "scrimp_owner",
                 "INSERT INTO scrimp.orchestrator VALUES ('fleet', 1, 'test', now() + interval '1 hour')");
         startBalancers();
-        rig.applications(fabric, "apps", "a=7001", "b=7002", "c=7003", "d=7004", "e=7005");
-        for (int port = 7001; port <= 7005; port++) {
+        List<Integer> ports = IntStream.range(7001, 7001 + BACKENDS).boxed().toList();
+        rig.applications(
+                fabric, "apps", ports.stream().map(port -> "shop=" + port).toArray(String[]::new));
+        for (int port : ports) {
             String app = "shop=" + port + ",shop.test";
             rig.scrimp(
                             "backend",
@@ -176,8 +181,8 @@ class AutomaticFleetIT {
         running.values().forEach(balancer -> balancer.awaitLog("load balancer ready"));
         for (String host : FIRST) {
             Waiting.until(
-                    host + " has five endpoints",
-                    () -> Admin.endpoints(get(host, "status"), "shop", false).size() == 5);
+                    host + " has all endpoints",
+                    () -> Admin.endpoints(get(host, "status"), "shop", false).size() == BACKENDS);
         }
         Waiting.until("three are in DNS", () -> handedOut().size() == 3);
         Waiting.until(

@@ -31,6 +31,9 @@ class BenchmarkSmokeIT {
     /** It ends itself before. */
     private static final Duration LIMIT = Duration.ofSeconds(160);
 
+    /** TCP only in the full size. */
+    private static final List<String> SCENARIOS = List.of("small", "tcp-small").subList(0, TestSize.of(1, 2));
+
     private static final double MOST_CPU = 2.0;
     private static final double LEAST_RATE = 0.5;
     /** Share of its CPU from which on a proxy counts as saturated. */
@@ -45,7 +48,7 @@ class BenchmarkSmokeIT {
     @Test
     void costsAndSpeedAreNotAbsurdBesideNginx() throws Exception {
         JsonNode summary = measure();
-        for (String scenario : List.of("small", "tcp-small")) {
+        for (String scenario : SCENARIOS) {
             JsonNode ours = summary.path(scenario).path("scrimp");
             JsonNode nginx = summary.path(scenario).path("nginx");
             // Whoever else uses the machine only adds to the cost: the best round tells.
@@ -84,7 +87,7 @@ class BenchmarkSmokeIT {
         Scrimp benchmark = start(
                 DIRECTORY.resolve("run").toString(),
                 "--quick",
-                "--rounds=" + TestSize.of(2, 3),
+                "--scenarios=" + String.join(",", SCENARIOS),
                 "--peers=nginx",
                 "--jar=" + Rig.jar(),
                 "--java=" + Rig.thisJava(),

@@ -27,14 +27,17 @@ final class FreshConnections implements AutoCloseable {
         this.connect = connect;
         this.periodNanos = 1_000_000_000L * THREADS / requestsPerSecond;
         for (int i = 0; i < THREADS; i++) {
-            Thread thread = new Thread(this::run, "fresh-" + i);
+            // In turns. Together they would leave long gaps, in which a fault goes unseen.
+            long delayNanos = i * periodNanos / THREADS;
+            Thread thread = new Thread(() -> run(delayNanos), "fresh-" + i);
             thread.setDaemon(true);
             threads.add(thread);
             thread.start();
         }
     }
 
-    private void run() {
+    private void run(long delayNanos) {
+        LockSupport.parkNanos(delayNanos);
         long next = System.nanoTime();
         while (!ending) {
             long start = System.nanoTime();

@@ -28,13 +28,14 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 final class Rig implements AfterEachCallback {
     /**
      * As small as an operator would make it, and quick to start. Most code of a process that lives for seconds runs too seldom to be
-     * worth compiling: five times the usual threshold saves an eighth of its processor time.
+     * worth compiling: five times the usual threshold saves an eighth of its processor time. Nothing reads the JVM's counters.
      */
     static final List<String> SMALL_JVM = List.of(
             "-Xmx64m",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
             "-XX:CompileThresholdScaling=5",
+            "-XX:-UsePerfData",
             "-Dscrimp.warm-up.limit-millis=0");
 
     /** Without this the processes of a build that was started with nohup, or with & in a script, ignore HUP or INT. */

@@ -32,7 +32,7 @@ class CanarySimulationTest {
      * @param errors share of the new version's requests that fail
      * @param slower factor of its response times
      * @param rate requests in a second, to both versions
-     * @param leastPromoted of 1,000 seeds; and so on
+     * @param leastPromoted how many of 1,000 seeds must be promoted; the next two count alike
      */
     record Case(
             String name,

@@ -33,7 +33,7 @@ class SwapTest {
     /** Least number of requests between two swaps. */
     private static final int REQUESTS_PER_SWAP = 2;
 
-    private static final long DOWNLOAD = SWAPS * (100L << 10);
+    private static final long DOWNLOAD = TestSize.of(20, 100) * (1L << 20);
     private static final long SEED = 3;
 
     @RegisterExtension

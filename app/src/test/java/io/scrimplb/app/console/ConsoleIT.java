@@ -20,7 +20,7 @@ import org.openqa.selenium.Keys;
  */
 @Timeout(120)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-class ConsoleTest {
+class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=document.title='owned'>";
 
     @TempDir
