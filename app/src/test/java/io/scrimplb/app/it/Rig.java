@@ -26,15 +26,11 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * processes said; when it passed it makes sure that none of them printed a stack trace.
  */
 final class Rig implements AfterEachCallback {
-    /**
-     * As small as an operator would make it, and quick to start. Most code of a process that lives for seconds runs too seldom to be
-     * worth compiling: five times the usual threshold saves an eighth of its processor time. Nothing reads the JVM's counters.
-     */
+    /** As small as an operator would make it, and quick to start. */
     static final List<String> SMALL_JVM = List.of(
             "-Xmx64m",
             "-XX:+UseSerialGC",
             "-XX:TieredStopAtLevel=1",
-            "-XX:CompileThresholdScaling=5",
             "-XX:-UsePerfData",
             "-Dscrimp.warm-up.limit-millis=0");
 
