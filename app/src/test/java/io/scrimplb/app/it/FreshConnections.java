@@ -27,7 +27,7 @@ final class FreshConnections implements AutoCloseable {
         this.connect = connect;
         this.periodNanos = 1_000_000_000L * THREADS / requestsPerSecond;
         for (int i = 0; i < THREADS; i++) {
-            // In turns. Together they would leave long gaps, in which a fault goes unseen.
+            // The threads take turns. Bursts would leave long gaps, in which the test misses a fault.
             long delayNanos = i * periodNanos / THREADS;
             Thread thread = new Thread(() -> run(delayNanos), "fresh-" + i);
             thread.setDaemon(true);

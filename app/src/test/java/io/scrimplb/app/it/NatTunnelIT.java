@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Backends that load balancers cannot reach. For a hard trial: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
+ * Backends that load balancers cannot reach. For a longer run: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
  */
 @Timeout(600)
 class NatTunnelIT {

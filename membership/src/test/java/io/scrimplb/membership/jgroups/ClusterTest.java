@@ -14,11 +14,20 @@ import io.scrimplb.membership.transport.Crash;
 import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
+import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.jgroups.Address;
+import org.jgroups.BytesMessage;
+import org.jgroups.Message;
+import org.jgroups.View;
+import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.pbcast.GMS;
+import org.jgroups.protocols.pbcast.GMS.GmsHeader;
+import org.jgroups.util.ByteArrayDataOutputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Timeout;
 
@@ -140,5 +149,16 @@ abstract class ClusterTest {
                 .pollInterval(Duration.ofMillis(5))
                 .untilAsserted(() -> assertThat(loadBalancer.told().announced.get(backend.id()))
                         .isEqualTo(announcement));
+    }
+
+    /** A message of JGroups' membership protocol that has a view and no digest. */
+    static Message viewMessage(Address to, GmsHeader header, View view) throws IOException {
+        ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(512);
+        // The flag for "has a view".
+        out.writeShort(1);
+        view.writeTo(out);
+        return new BytesMessage(to)
+                .setArray(out.buffer(), 0, out.position())
+                .putHeader(ClassConfigurator.getProtocolId(GMS.class), header);
     }
 }

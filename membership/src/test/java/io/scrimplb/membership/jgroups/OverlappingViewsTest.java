@@ -26,13 +26,11 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.jgroups.Address;
-import org.jgroups.BytesMessage;
 import org.jgroups.MergeView;
 import org.jgroups.View;
 import org.jgroups.ViewId;
 import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.GMS.GmsHeader;
-import org.jgroups.util.ByteArrayDataOutputStream;
 import org.jgroups.util.MergeId;
 import org.jgroups.util.MutableDigest;
 import org.jspecify.annotations.Nullable;
@@ -50,9 +48,6 @@ class OverlappingViewsTest extends ClusterTest {
     private static final long SEED = Long.getLong("scrimp.views.seed", 1);
     /** Between the ids of installed views, so that no merge in between takes one of them. */
     private static final int GAP = 10;
-
-    /** The flag with which JGroups says that a message has a view. */
-    private static final short VIEW_PRESENT = 1;
 
     private final ClusterSecret secret = ClusterSecret.generate();
 
@@ -199,15 +194,9 @@ class OverlappingViewsTest extends ClusterTest {
         BoundedViews views = (BoundedViews) views(receiver);
         View merged =
                 new View(address(leader), number(receiver) + idsAhead, List.of(address(leader), address(receiver)));
-        ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(512);
-        out.writeShort(VIEW_PRESENT);
-        merged.writeTo(out);
+        GmsHeader header = new GmsHeader(GmsHeader.INSTALL_MERGE_VIEW).mergeId(MergeId.create(address(leader)));
         long before = views.refusedMessages();
-        views.handle(
-                new GmsHeader(GmsHeader.INSTALL_MERGE_VIEW).mergeId(MergeId.create(address(leader))),
-                new BytesMessage(address(receiver))
-                        .setArray(out.buffer(), 0, out.position())
-                        .setSrc(address(leader)));
+        views.handle(header, viewMessage(address(receiver), header, merged).setSrc(address(leader)));
         return views.refusedMessages() > before;
     }
 

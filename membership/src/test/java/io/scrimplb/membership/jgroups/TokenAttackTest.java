@@ -116,7 +116,7 @@ class TokenAttackTest extends AttackTest {
                 GmsHeader.GET_DIGEST_REQ,
                 GmsHeader.LEAVE_RSP
             }) {
-                words.add(views(of(target), new GmsHeader(type).mergeId(MergeId.create(of(hostile))), alone));
+                words.add(viewMessage(of(target), new GmsHeader(type).mergeId(MergeId.create(of(hostile))), alone));
             }
             ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(512);
             new JoinRsp(alone, null).writeTo(out);
@@ -196,12 +196,5 @@ class TokenAttackTest extends AttackTest {
                 .atMost(Duration.ofSeconds(5))
                 .until(() -> hostile.told().announced.isEmpty());
         clusterCarriesOn("knowledge and queries of a token member");
-    }
-
-    private static Message views(Address to, GmsHeader header, View view) throws Exception {
-        ByteArrayDataOutputStream out = new ByteArrayDataOutputStream(512);
-        out.writeShort(1);
-        view.writeTo(out);
-        return new BytesMessage(to).setArray(out.buffer(), 0, out.position()).putHeader(VIEWS, header);
     }
 }
