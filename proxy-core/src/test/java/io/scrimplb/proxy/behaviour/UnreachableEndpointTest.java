@@ -39,6 +39,15 @@ final class UnreachableEndpointTest {
                 .sum();
     }
 
+    /**
+     * Starts the proxy and sends one request, to an endpoint that is not used again. The first request of a JVM loads classes. With
+     * TLS on a busy machine, that takes longer than the waits that are measured here.
+     */
+    private void startWarm(EndpointKind kind) throws IOException {
+        proxy.start(kind.spec(kind.start(proxy)));
+        assertThat(kind.answers(proxy)).isTrue();
+    }
+
     private Duration timeToAnswer(EndpointKind kind) throws IOException {
         long start = System.nanoTime();
         assertThat(kind.answers(proxy)).isTrue();
@@ -59,14 +68,15 @@ final class UnreachableEndpointTest {
     @EnumSource
     void anAddressThatDoesNotRespondCostsTheFirstRequestAMomentAndLaterOnesNothing(EndpointKind kind) throws Exception {
         InetSocketAddress silent = proxy.with(SilentAddress.open()).address();
-        InetSocketAddress good = kind.start(proxy);
-        proxy.start(kind.spec(silent, good));
+        startWarm(kind);
+        proxy.swap(kind.spec(silent, kind.start(proxy)));
         MachineDelay delay = proxy.with(MachineDelay.start());
 
         Duration first = timeToAnswer(kind);
         Duration second = timeToAnswer(kind);
         assertThat(first.compareTo(second) > 0 ? first : second).isLessThan(delay.added(FIRST));
         long retries = retries();
+        assertThat(retries).as("requests that tried the silent address").isPositive();
         for (int i = 0; i < 6; i++) {
             assertThat(kind.answers(proxy)).isTrue();
         }
@@ -74,9 +84,10 @@ final class UnreachableEndpointTest {
     }
 
     @Test
-    void oneOfThreeAddressesThatDoesNotRespondNeverCostsASecond() {
+    void oneOfThreeAddressesThatDoesNotRespondNeverCostsASecond() throws IOException {
         InetSocketAddress silent = proxy.with(SilentAddress.open()).address();
-        proxy.start(SpecBuilder.webTo(EndpointKind.HTTP.start(proxy), silent, EndpointKind.HTTP.start(proxy)));
+        startWarm(EndpointKind.HTTP);
+        proxy.swap(SpecBuilder.webTo(EndpointKind.HTTP.start(proxy), silent, EndpointKind.HTTP.start(proxy)));
         MachineDelay delay = proxy.with(MachineDelay.start());
 
         List<Duration> times = PacedRequests.run(proxy);
