@@ -418,6 +418,7 @@
           <configuration>
             <argLine>${scrimp.test.jvm} -Dscrimp.test.full=${scrimp.test.full}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <enablePropertiesElement>false</enablePropertiesElement>
             <!-- Most tests wait for the network or a timeout: these virtual machines share the classes. -->
             <forkCount>6</forkCount>
             <!-- The same on every machine, and no long class happens to be the last. -->
@@ -431,6 +432,7 @@
           <configuration>
             <argLine>${scrimp.test.jvm} -Dscrimp.test.full=${scrimp.test.full}</argLine>
             <trimStackTrace>false</trimStackTrace>
+            <enablePropertiesElement>false</enablePropertiesElement>
             <!-- They wait for other processes most of the time. Each takes ports of its own. -->
             <forkCount>4</forkCount>
             <runOrder>alphabetical</runOrder>

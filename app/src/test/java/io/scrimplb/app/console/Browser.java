@@ -75,7 +75,7 @@ final class Browser implements AutoCloseable {
     /** Clicks the first visible button whose text or label begins with this. */
     void press(String text) {
         until("press " + text, () -> {
-            for (WebElement button : driver.findElements(By.cssSelector("button"))) {
+            for (WebElement button : buttonsWith(text)) {
                 String label = button.getDomAttribute("aria-label");
                 if (button.isDisplayed()
                         && button.isEnabled()
@@ -86,6 +86,15 @@ final class Browser implements AutoCloseable {
             }
             return false;
         });
+    }
+
+    /** One question to the browser. Asking about each button of the page takes it much longer. */
+    @SuppressWarnings("unchecked")
+    private List<WebElement> buttonsWith(String text) {
+        return (List<WebElement>) driver.executeScript(
+                "return [...document.querySelectorAll('button')]"
+                        + ".filter(one => `${one.innerText} ${one.ariaLabel}`.includes(arguments[0]))",
+                text);
     }
 
     void type(String css, String text) {

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.acme.Pebble;
+import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +39,7 @@ class AcmeIT {
 
     private Fabric fabric;
     private Pebble pebble;
-    private String secret;
+    private final String secret = ClusterSecret.generate().reveal();
 
     @BeforeEach
     void lay() throws Exception {
@@ -57,7 +58,6 @@ class AcmeIT {
                 new Pebble.Validation(80, 443),
                 VALIDITY,
                 fabric.address(2)));
-        secret = onlyLine(rig.scrimp("secret").run());
     }
 
     @Test
@@ -202,10 +202,5 @@ class AcmeIT {
 
     private JsonNode status(String host) throws Exception {
         return JSON.readTree(curl(host, "http://127.0.0.1:9494/api/v1/status"));
-    }
-
-    private static String onlyLine(Scrimp command) {
-        assertThat(command.stdout()).hasSize(1);
-        return command.stdout().get(0);
     }
 }

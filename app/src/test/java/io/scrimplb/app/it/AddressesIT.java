@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.trust.ClusterSecret;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -26,7 +27,7 @@ class AddressesIT {
     Path directory;
 
     private Fabric fabric;
-    private String secret;
+    private final String secret = ClusterSecret.generate().reveal();
 
     @BeforeEach
     void lay() throws Exception {
@@ -36,9 +37,6 @@ class AddressesIT {
         for (String host : List.of("lb1", "host1")) {
             fabric.output(host, "ip", "route", "add", "default", "dev", "eth0");
         }
-        Scrimp made = rig.scrimp("secret").run();
-        assertThat(made.awaitExit()).isZero();
-        secret = made.stdout().get(0);
     }
 
     @Test

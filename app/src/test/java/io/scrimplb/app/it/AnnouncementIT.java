@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +28,7 @@ class AnnouncementIT {
     Path empty;
 
     private Fabric fabric;
-    private String secret;
+    private final String secret = ClusterSecret.generate().reveal();
     private String token;
 
     @Test
@@ -38,7 +39,6 @@ class AnnouncementIT {
         fabric.host("blog", 11);
         fabric.host("dead", 12);
         rig.applications(fabric, "blog", "hello=8081");
-        secret = rig.scrimp("secret").run().stdout().get(0);
         Scrimp one = balancer("one");
         Scrimp two = balancer("two");
         token = token();

@@ -68,9 +68,7 @@ class BigBodiesIT {
                             big.put("name", "big").put("listen-port", port);
                             big.putArray("addresses").add("127.0.0.1:" + originPort);
                         },
-                        "-Xmx48m",
-                        "-XX:MaxDirectMemorySize=32m",
-                        "-XX:+UseSerialGC");
+                        Rig.smallJvmWith("-Xmx48m", "-XX:MaxDirectMemorySize=32m"));
         // A first exchange, so that what is loaded once is not counted as growth.
         assertThat(download(MEGABYTE)).isEqualTo(origin.checksum(MEGABYTE));
         memory = rig.closing(new ResidentMemory(balancer.process().pid()));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ class ChaosIT {
     private static final List<String> BALANCERS = List.of("one", "two");
     private static final List<String> BACKENDS = List.of("three", "four");
 
+    private static final int RESTARTS = TestSize.of(2, 3);
     private static final int ENDPOINTS = 4;
     private static final String SEEDS = "seeds.json";
 
@@ -134,10 +136,10 @@ class ChaosIT {
                         },
                         () -> fabric.plug("three")),
                 new Fault(
-                        "an application that is killed and restarted three times",
-                        3 * VISITORS,
+                        "an application that is killed and restarted " + RESTARTS + " times",
+                        RESTARTS * VISITORS,
                         () -> {
-                            for (int i = 0; i < 3; i++) {
+                            for (int i = 0; i < RESTARTS; i++) {
                                 Scrimp killed = applications.remove("three");
                                 killed.kill();
                                 // It holds its ports until it has ended.

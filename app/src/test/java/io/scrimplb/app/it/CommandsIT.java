@@ -102,6 +102,7 @@ class CommandsIT {
         List<String> line = new ArrayList<>(
                 List.of("python3", "-c", IN_A_TERMINAL, Rig.thisJava().toString()));
         line.addAll(Rig.SMALL_JVM);
+        line.addAll(ClassArchive.OPTIONS);
         line.addAll(List.of("-jar", Rig.jar().toString(), command));
         return line.toArray(String[]::new);
     }

@@ -3,9 +3,6 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.scrimplb.app.config.ConfigLoader;
-import io.scrimplb.app.config.LoadRequest;
-import io.scrimplb.app.config.Overrides;
 import io.scrimplb.app.runtime.ListenDefaults;
 import io.scrimplb.app.runtime.LoadBalancer;
 import io.scrimplb.app.runtime.StartException;
@@ -19,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -244,8 +240,6 @@ class DnsIT {
                         directory.resolve(name),
                         keys.isEmpty() ? "" : ", " + keys));
         return rig.closing(LoadBalancer.start(
-                new ConfigLoader(Map.of(), List.of())
-                        .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
-                new ListenDefaults(LOOPBACK, Ports.listen(), Ports.listen())));
+                Site.load(file, Role.LOAD_BALANCER), new ListenDefaults(LOOPBACK, Ports.listen(), Ports.listen())));
     }
 }

@@ -88,7 +88,7 @@ class DrainIT {
             own.putObject("timeouts").put("drain", DRAIN.toSeconds() + "s");
             own.putObject("access-log").put("format", "json").put("target", accessLog.toString());
         });
-        site.backend("web", origin.port(), "web.test", port);
+        site.embeddedBackend("web", origin.port(), "web.test", port);
         Waiting.routed(port, "web.test", "done");
     }
 

@@ -18,7 +18,7 @@ class FailureIT {
     private static final Duration KILLED = Duration.ofSeconds(3);
     private static final Duration HUNG = Duration.ofSeconds(10);
     private static final int KILLS = TestSize.of(1, 3);
-    private static final int REQUESTS_PER_SECOND = 500;
+    private static final int REQUESTS_PER_SECOND = TestSize.of(200, 500);
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -33,7 +33,7 @@ class FailureIT {
         TestEndpoint staying = rig.closing(TestEndpoint.named("staying"));
         TestEndpoint dying = rig.closing(TestEndpoint.named("dying"));
         int port = Ports.listen();
-        site.backend("web", staying.port(), "web.test", port);
+        site.embeddedBackend("web", staying.port(), "web.test", port);
         List<String> survivor = List.of("127.0.0.1:" + staying.port());
         List<Duration> unused = new ArrayList<>();
         List<Duration> gone = new ArrayList<>();
@@ -62,7 +62,7 @@ class FailureIT {
         TestEndpoint steady = rig.closing(TestEndpoint.named("steady"));
         TestEndpoint hanging = rig.closing(TestEndpoint.named("hanging"));
         int port = Ports.listen();
-        site.backend("web", steady.port(), "web.test", port);
+        site.embeddedBackend("web", steady.port(), "web.test", port);
         Scrimp backend = site.backend("web", hanging.port(), "web.test", port);
         awaitEndpoints(balancer, 2);
 
@@ -91,7 +91,7 @@ class FailureIT {
         TestEndpoint staying = rig.closing(TestEndpoint.named("staying"));
         TestEndpoint leaving = rig.closing(TestEndpoint.named("leaving"));
         int port = Ports.listen();
-        site.backend("web", staying.port(), "web.test", port);
+        site.embeddedBackend("web", staying.port(), "web.test", port);
         Scrimp backend = site.backend("web", leaving.port(), "web.test", port);
         awaitEndpoints(balancer, 2);
 

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,7 +20,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,6 +31,7 @@ class FullHeapIT {
     /** More than fit into the heap of the load balancer. */
     private static final int MANY = 12_000;
 
+    private static final String SMALL_HEAP = "-Xmx24m";
     private static final String FULL = "the heap is full: ";
     private static final String ENDING = "ending with exit code 1 to be started again";
     /** The watchdog counts checks. Five a second end in 9 s what would take 45 s. */
@@ -84,8 +83,7 @@ class FullHeapIT {
                             .putArray("addresses")
                             .add("127.0.0.1:" + silent.getLocalPort());
                 },
-                Stream.concat(Stream.of("-Xmx24m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"), Stream.of(jvm))
-                        .toArray(String[]::new));
+                jvm);
         assertThat(served()).isTrue();
     }
 
@@ -124,7 +122,7 @@ class FullHeapIT {
 
     @Test
     void aLoadBalancerAndABackendIn192MegabytesServeWhileIdleConnectionsAreClosed() throws Exception {
-        start(options(Role.LOAD_BALANCER, OptionalLong.of(104 << 20)));
+        start(Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(104 << 20)));
         int port = Ports.listen();
         Scrimp backend = rig.scrimp(
                         "backend",
@@ -132,7 +130,7 @@ class FullHeapIT {
                         site.backendFile().toString(),
                         "--app",
                         "blog=" + rig.closing(TestEndpoint.named("blog")).port() + ",blog.test@" + port)
-                .jvm(options(Role.BACKEND, OptionalLong.empty()))
+                .jvm(Rig.operatorsJvm(Role.BACKEND, OptionalLong.empty()))
                 .start();
         Waiting.routed(port, "blog.test", "blog");
         serveSteadily(port, backend);
@@ -191,12 +189,6 @@ class FullHeapIT {
         assertThat(said(FULL)).isFalse();
     }
 
-    /** What {@code jvm-options} prints, and the archive of classes. */
-    private static String[] options(Role role, OptionalLong limit) {
-        return Stream.concat(MemoryPlan.of(role, limit, 0).options().stream(), ClassArchive.OPTIONS.stream())
-                .toArray(String[]::new);
-    }
-
     /** What processes share is divided among them. */
     private static long residentKilobytes(Scrimp process) throws IOException {
         return Files.readAllLines(Path.of("/proc/" + process.pid() + "/smaps_rollup")).stream()
@@ -207,7 +199,7 @@ class FullHeapIT {
 
     @Test
     void afterAFloodThatFilledTheHeapItServesAgainOrHasEnded() throws Exception {
-        start(FAST_CHECKS);
+        start(Rig.smallJvmWith(SMALL_HEAP, FAST_CHECKS));
         try {
             for (int i = 0; i < MANY && !said(FULL + "waiting connections"); i++) {
                 connect(raw);
@@ -248,7 +240,7 @@ class FullHeapIT {
 
     @Test
     void aProcessThatWasStoppedForAWhileGoesOn() throws Exception {
-        start();
+        start(Rig.smallJvmWith(SMALL_HEAP));
         balancer.process().signal("STOP");
         assertLivesFor(Duration.ofSeconds(6));
         balancer.process().signal("CONT");

@@ -85,7 +85,7 @@ class HealthCheckIT {
         Figures.tell("kill of a load balancer and status 500 to unhealthy at the other", alone);
     }
 
-    private void backend(Site site, int applicationPort, int listenPort, int applications) throws IOException {
+    private void backend(Site site, int applicationPort, int listenPort, int applications) throws Exception {
         Path file = site.backendFile(config -> {
             ArrayNode list = config.putObject("backend-config").putArray("applications");
             for (int i = 0; i < applications; i++) {
@@ -97,7 +97,7 @@ class HealthCheckIT {
                 application.putObject("health").put("path", "/healthz").put("interval", "1s");
             }
         });
-        rig.scrimp("backend", "-c", file.toString()).start();
+        site.embeddedBackend(file);
     }
 
     private static boolean knowsAll(Site.Balancer balancer) throws IOException {

@@ -51,7 +51,7 @@ class HostileMemberIT {
     /** From a change to the first request that is served by it. Up to 2 s are a pause; the work takes long on a busy machine. */
     private static final Duration MAX_DELAY = Duration.ofSeconds(60);
     /** Between two announcements of one hostile member. */
-    private static final long PAUSE_MILLIS = 50;
+    private static final long PAUSE_MILLIS = TestSize.of(250, 50);
 
     /** Domains of each member's token; none means any. */
     private static final List<List<String>> TOKENS =
@@ -159,7 +159,10 @@ class HostileMemberIT {
     /** After a collection. */
     private static long liveBytes(long pid) throws IOException, InterruptedException {
         Process process = new ProcessBuilder(
-                        Rig.thisJava().resolveSibling("jcmd").toString(), Long.toString(pid), "GC.class_histogram")
+                        Rig.thisJava().resolveSibling("jcmd").toString(),
+                        "-J-XX:TieredStopAtLevel=1",
+                        Long.toString(pid),
+                        "GC.class_histogram")
                 .redirectErrorStream(true)
                 .start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

@@ -2,9 +2,15 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.PortRange;
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.membership.trust.JoinToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -29,8 +35,13 @@ class JoinTokenIT {
     Path directory;
 
     private Fabric fabric;
-    private String secret;
-    private String token;
+    private final ClusterSecret secret = ClusterSecret.generate();
+    private final String token = JoinToken.create(
+                    secret,
+                    Role.BACKEND,
+                    new Claims(List.of("*.example.com"), List.of(PortRange.of(LISTEN))),
+                    Instant.now().plusSeconds(3_600))
+            .reveal();
     private Scrimp lb;
 
     @BeforeEach
@@ -43,15 +54,8 @@ class JoinTokenIT {
             fabric.output(host, "ip", "route", "add", "default", "dev", "eth0");
             fabric.output(host, "ip", "link", "set", "lo", "up");
         }
-        Scrimp made = rig.scrimp("secret").run();
-        secret = made.stdout().get(0);
-        Scrimp created = rig.scrimp("token", "create", "--domains", "*.example.com", "--ports", "" + LISTEN)
-                .environment("SCRIMP_CLUSTER_SECRET", secret)
-                .run();
-        assertThat(created.awaitExit()).as(created.report()).isZero();
-        token = created.stdout().get(0);
         lb = rig.scrimp("lb")
-                .environment("SCRIMP_CLUSTER_SECRET", secret)
+                .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 // A request for an application without an endpoint would wait for one, and so would the test.
                 .environment("SCRIMP_LOAD_BALANCER_CONFIG_QUEUE_TIMEOUT", "500ms")
                 .under(fabric.on("lb1"))
@@ -95,7 +99,7 @@ class JoinTokenIT {
                         "shop=8081,shop.example.com@" + LISTEN,
                         "--app",
                         "tenants=8082,*.tenants.example.com@" + LISTEN)
-                .environment("SCRIMP_CLUSTER_SECRET", secret)
+                .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 .under(fabric.on("owner"))
                 .start();
         owner.awaitLog("joined the cluster");
@@ -132,7 +136,7 @@ class JoinTokenIT {
         rig.applications(fabric, "owner", "shop=8081");
         Scrimp owner = rig.scrimp(
                         "backend", "--join", fabric.address(1), "--app", "shop=8081,shop.example.com@" + LISTEN)
-                .environment("SCRIMP_CLUSTER_SECRET", secret)
+                .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 .under(fabric.on("owner"))
                 .start();
         owner.awaitLog("joined the cluster");
@@ -143,7 +147,7 @@ class JoinTokenIT {
 
         // With the secret, since a token allows far less.
         Scrimp guest = rig.scrimp("backend", "-c", file.toString(), "--join", fabric.address(1))
-                .environment("SCRIMP_CLUSTER_SECRET", secret)
+                .environment("SCRIMP_CLUSTER_SECRET", secret.reveal())
                 .under(fabric.on("guest"))
                 .start();
         guest.awaitLog("joined the cluster");

@@ -117,7 +117,7 @@ class MistakesIT {
         assertThat(complaints(balancer.process())).hasSize(1).allMatch(line -> line.contains("seeds.json"));
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
         int port = Ports.listen();
-        site.backend("web", origin.port(), "web.test", port);
+        site.embeddedBackend("web", origin.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
     }
 
@@ -199,7 +199,7 @@ class MistakesIT {
             }
             TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
             int listen = Ports.listen();
-            site.backend("web", origin.port(), "web.test", listen);
+            site.embeddedBackend("web", origin.port(), "web.test", listen);
             Waiting.routed(listen, "web.test", "web");
             assertThat(silent.isConnected()).isTrue();
         }

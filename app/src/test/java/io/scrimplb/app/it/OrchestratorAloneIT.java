@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.certificates.TestCertificateAuthority;
-import io.scrimplb.app.config.ConfigLoader;
-import io.scrimplb.app.config.LoadRequest;
-import io.scrimplb.app.config.Overrides;
 import io.scrimplb.app.runtime.ListenDefaults;
 import io.scrimplb.app.runtime.LoadBalancer;
 import io.scrimplb.membership.Role;
@@ -18,9 +15,6 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -100,8 +94,6 @@ class OrchestratorAloneIT {
                 """.formatted(
                 clusterPort, directory, rig.closing(TestEndpoint.named("shop")).port()));
         rig.closing(LoadBalancer.start(
-                new ConfigLoader(Map.of(), List.of())
-                        .load(new LoadRequest(Optional.of(file), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
-                new ListenDefaults(LOOPBACK, Ports.listen(), https)));
+                Site.load(file, Role.LOAD_BALANCER), new ListenDefaults(LOOPBACK, Ports.listen(), https)));
     }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.trust.ClusterSecret;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +37,7 @@ class PublicNetworkIT {
     Path directory;
 
     private Fabric fabric;
-    private String secret;
+    private final String secret = ClusterSecret.generate().reveal();
 
     @BeforeEach
     void lay() throws Exception {
@@ -47,9 +48,6 @@ class PublicNetworkIT {
             // As a hosted machine has it; by it a member finds the address that it tells others.
             fabric.output(host, "ip", "route", "add", "default", "dev", "eth0");
         }
-        Scrimp made = rig.scrimp("secret").run();
-        assertThat(made.awaitExit()).isZero();
-        secret = made.stdout().get(0);
     }
 
     @Test
@@ -149,11 +147,15 @@ class PublicNetworkIT {
     void withoutTheSecretThereIsALineAndNoWayIn() throws Exception {
         Scrimp lb = member("lb1", secret, "lb");
         lb.awaitLog("load balancer ready");
-        Scrimp other = rig.scrimp("secret").run();
-        other.awaitExit();
 
         Scrimp wrong = member(
-                "host1", other.stdout().get(0), "backend", "--join", fabric.address(1), "--app", "shop=8081,shop.test");
+                "host1",
+                ClusterSecret.generate().reveal(),
+                "backend",
+                "--join",
+                fabric.address(1),
+                "--app",
+                "shop=8081,shop.test");
 
         wrong.awaitLog("a member with another cluster-secret answers there");
         Scrimp none = rig.scrimp("backend", "--join", fabric.address(1), "--app", "shop=8081,shop.test")

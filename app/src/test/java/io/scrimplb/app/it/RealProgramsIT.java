@@ -42,7 +42,7 @@ class RealProgramsIT {
         int server = new RealServers(rig, directory).apache();
         Site site = new Site(rig, directory);
         site.balancer();
-        site.backend("files", server, "localhost", port);
+        site.embeddedBackend("files", server, "localhost", port);
         Waiting.until(
                 "apache answers",
                 () -> HttpClientConnection.get(port, "localhost", "/dav/")
@@ -106,7 +106,7 @@ class RealProgramsIT {
         rig.closing((AutoCloseable) store::stop);
         Site site = new Site(rig, directory);
         site.balancer();
-        site.backend("store", store.getPort(), "localhost", port);
+        site.embeddedBackend("store", store.getPort(), "localhost", port);
         Waiting.until(
                 "the store answers",
                 () -> HttpClientConnection.get(port, "localhost", "/").status() == 403);
@@ -159,7 +159,7 @@ class RealProgramsIT {
                 .put("https-redirect-port", "off")
                 .put("tls-chain-location", chain.toString())
                 .put("tls-key-location", key.toString()));
-        site.backend(name, server, "localhost", port);
+        site.embeddedBackend(name, server, "localhost", port);
         Waiting.until(name + " answers", () -> {
             try (HttpClientConnection exchange = HttpClientConnection.tls(port, "localhost", Trust.in(authority))) {
                 return exchange.get("localhost", path).status() == 200;

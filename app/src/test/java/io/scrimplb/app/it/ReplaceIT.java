@@ -21,12 +21,12 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(600)
 class ReplaceIT {
     private static final int ROUNDS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 3));
-    private static final int REQUESTS_PER_SECOND = Integer.getInteger("scrimp.replace.rate", TestSize.of(100, 250));
+    private static final int REQUESTS_PER_SECOND = Integer.getInteger("scrimp.replace.rate", TestSize.of(50, 250));
     /** A handshake costs the client more than the load balancer. */
-    private static final int HANDSHAKES_PER_SECOND = Integer.getInteger("scrimp.replace.tls-rate", TestSize.of(15, 50));
+    private static final int HANDSHAKES_PER_SECOND = Integer.getInteger("scrimp.replace.tls-rate", TestSize.of(10, 50));
 
     /** Requests on connections that are kept open. */
-    private static final int KEPT_PER_SECOND = 50;
+    private static final int KEPT_PER_SECOND = TestSize.of(20, 50);
 
     private static final String HOST = "web.test";
     private static final int FAILED = 1;
@@ -63,8 +63,8 @@ class ReplaceIT {
             own.put("tls-chain-location", chain.toString()).put("tls-key-location", key.toString());
             own.putArray("plain-ports").add(port);
         });
-        site.backend("web", application.port(), HOST, port);
-        site.backend("secure", application.port(), HOST, tlsPort);
+        site.embeddedBackend("web", application.port(), HOST, port);
+        site.embeddedBackend("secure", application.port(), HOST, tlsPort);
         Waiting.routed(port, HOST, "web");
         Waiting.until("https is routed", () -> secure().get(HOST, "/").status() == 200);
     }

@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The only agent and the only load balancer end and start again, while the application, which lives in this JVM, goes on. */
 @Timeout(120)
 class RestartIT {
-    private static final int REQUESTS_PER_SECOND = 200;
+    private static final int REQUESTS_PER_SECOND = TestSize.of(50, 200);
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -67,7 +68,7 @@ class RestartIT {
     @Test
     void anApplicationThatEndsBesideItsAgentIsAProblemUntilItIsBack() throws Exception {
         Site.Balancer balancer = impatientBalancer();
-        site.backend("web", application.port(), "web.test", port);
+        site.embeddedBackend("web", application.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
 
         application.close();
@@ -114,7 +115,7 @@ class RestartIT {
         Path state = directory.resolve("state");
         Site.Balancer first =
                 site.balancer(config -> config.putObject("load-balancer-config").put("state-dir", state.toString()));
-        site.backend("web", application.port(), "web.test", port);
+        site.embeddedBackend("web", application.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
         Waiting.until(
                 "it is on disk",

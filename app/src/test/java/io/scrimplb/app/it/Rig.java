@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.scrimplb.app.jvm.MemoryPlan;
+import io.scrimplb.membership.Role;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -16,6 +18,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
@@ -116,6 +119,16 @@ final class Rig implements AfterEachCallback {
         return Stream.concat(SMALL_JVM.stream(), Stream.of(options)).toArray(String[]::new);
     }
 
+    /**
+     * What {@code jvm-options} prints, and the {@link ClassArchive}.
+     *
+     * @param memory limit for the whole process, bytes
+     */
+    static String[] operatorsJvm(Role role, OptionalLong memory) {
+        return Stream.concat(MemoryPlan.of(role, memory, 0).options().stream(), ClassArchive.OPTIONS.stream())
+                .toArray(String[]::new);
+    }
+
     Launch scrimp(String... arguments) {
         return new Launch(List.of(arguments));
     }
@@ -135,7 +148,8 @@ final class Rig implements AfterEachCallback {
     /** A main class of these tests that needs only the JDK, on a host. */
     Scrimp main(Class<?> main, Fabric fabric, String host, String... arguments) throws IOException {
         List<String> command = new ArrayList<>(fabric.on(host));
-        command.addAll(List.of(thisJava().toString(), "-Xmx16m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
+        command.addAll(List.of(
+                thisJava().toString(), "-Xmx16m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"));
         URI classes = URI.create(
                 main.getProtectionDomain().getCodeSource().getLocation().toString());
         command.addAll(List.of("-cp", Path.of(classes).toString(), main.getName()));

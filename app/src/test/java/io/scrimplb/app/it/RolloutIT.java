@@ -6,9 +6,6 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.config.ConfigLoader;
-import io.scrimplb.app.config.LoadRequest;
-import io.scrimplb.app.config.Overrides;
 import io.scrimplb.app.registry.ListenerTlsPolicy;
 import io.scrimplb.app.runtime.ListenDefaults;
 import io.scrimplb.app.runtime.LoadBalancer;
@@ -28,8 +25,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -41,8 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 class RolloutIT {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final int STORY_REQUESTS = TestSize.of(3_000, 10_000);
-    private static final int CANARY_REQUESTS = TestSize.of(30_000, 100_000);
+    private static final int STORY_REQUESTS = TestSize.of(1_000, 10_000);
+    private static final int STORY_RATE = TestSize.of(150, 1_000);
+    private static final int CANARY_REQUESTS = TestSize.of(20_000, 100_000);
     private static final int CLIENTS = 10_000;
 
     /** Requests that are sent before the first answer is read. */
@@ -70,8 +66,8 @@ class RolloutIT {
         Waiting.until(
                 "both machines serve",
                 () -> balancer.admin().usedEndpoints("orders").size() == 2);
-        Load catalog = rig.closing(new Load(port, "catalog.test", 1_000));
-        Load orders = rig.closing(new Load(port, "orders.test", 1_000));
+        Load catalog = rig.closing(new Load(port, "catalog.test", STORY_RATE));
+        Load orders = rig.closing(new Load(port, "orders.test", STORY_RATE));
 
         first.stop();
         Machine updated = machine(site, port, "1.0.2", "2.5.1");
@@ -205,11 +201,7 @@ class RolloutIT {
                 .add("127.0.0.1/32");
         int port = Ports.listen();
         LoadBalancer balancer = rig.closing(LoadBalancer.start(
-                new ConfigLoader(Map.of(), List.of())
-                        .load(new LoadRequest(
-                                Optional.of(site.write(name + ".json", config)),
-                                Optional.of(Role.LOAD_BALANCER),
-                                Overrides.NONE)),
+                Site.load(site.write(name + ".json", config), Role.LOAD_BALANCER),
                 new ListenDefaults(InetAddress.getLoopbackAddress(), port, ListenerTlsPolicy.HTTPS_PORT)));
         return new Embedded(
                 balancer, port, balancer.adminAddress().orElseThrow().getPort());

@@ -15,12 +15,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(90)
 class SecretsIT {
     /** Everything, but for one class of Netty's that tells with stack traces what the JVM lacks. */
-    private static final String[] TALKATIVE = {
-        "-Xmx64m",
-        "-XX:+UseSerialGC",
-        "-Dorg.slf4j.simpleLogger.defaultLogLevel=trace",
-        "-Dorg.slf4j.simpleLogger.log.io.netty.util.internal.PlatformDependent0=info"
-    };
+    private static final String[] TALKATIVE = Rig.smallJvmWith(
+            // The warm-up logs, too.
+            "-Dscrimp.warm-up.limit-millis=50000",
+            "-Dorg.slf4j.simpleLogger.defaultLogLevel=trace",
+            "-Dorg.slf4j.simpleLogger.log.io.netty.util.internal.PlatformDependent0=info");
 
     @RegisterExtension
     final Rig rig = new Rig();

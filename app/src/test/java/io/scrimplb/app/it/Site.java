@@ -3,10 +3,20 @@ package io.scrimplb.app.it;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.config.ConfigException;
+import io.scrimplb.app.config.ConfigLoader;
+import io.scrimplb.app.config.LoadRequest;
+import io.scrimplb.app.config.LoadedConfig;
+import io.scrimplb.app.config.Overrides;
+import io.scrimplb.app.runtime.Backend;
+import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
@@ -121,5 +131,30 @@ final class Site {
                         "--app",
                         name + "=" + applicationPort + "," + domain + "@" + listenPort)
                 .start();
+    }
+
+    /**
+     * Starts a backend with one application in this JVM, for a test that neither ends it nor reads its log. That takes a tenth of the
+     * processor time of a process.
+     */
+    void embeddedBackend(String name, int applicationPort, String domain, int listenPort) throws Exception {
+        embeddedBackend(backendFile(config -> config.putObject("backend-config")
+                .putArray("applications")
+                .addObject()
+                .put("name", name)
+                .put("application-port", applicationPort)
+                .put("domains", domain)
+                .put("listen-port", listenPort)));
+    }
+
+    /** As the other one, with the applications of this file. */
+    void embeddedBackend(Path file) throws Exception {
+        rig.closing(Backend.start(load(file, Role.BACKEND)));
+    }
+
+    /** The configuration for a member in this JVM, whatever the environment says. */
+    static LoadedConfig load(Path file, Role role) throws ConfigException {
+        return new ConfigLoader(Map.of(), List.of())
+                .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 }

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -56,9 +55,7 @@ class StalledClientsIT {
                                     .putArray("addresses")
                                     .add("127.0.0.1:" + origin.port());
                         },
-                        MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(MEMORY), 0)
-                                .options()
-                                .toArray(String[]::new));
+                        Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(MEMORY)));
         for (int i = 0; i < MANY; i++) {
             stall(port);
             if (i % 10 == 0) {

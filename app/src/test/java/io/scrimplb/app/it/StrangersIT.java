@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -26,9 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
 /** Thousands of clients that do nothing, are slow or come in a flood: the memory stays bounded, and a polite client is served. */
 @Timeout(240)
 class StrangersIT {
-    private static final int IDLE = 10_000;
+    private static final int IDLE = TestSize.of(2_000, 10_000);
     private static final int PER_CLIENT = 1_000;
-    private static final int SLOW = 100;
+    private static final int SLOW = TestSize.of(20, 100);
     private static final long STEP_NANOS = 100_000_000;
 
     /**
@@ -54,12 +55,7 @@ class StrangersIT {
         TestEndpoint application = rig.closing(TestEndpoint.of(StrangersIT::answer));
         rig.closing((AutoCloseable) this::leave);
         web = Ports.listen();
-        Site.Balancer balancer = new Site(rig, directory)
-                .balancer(
-                        config -> configure(config, application.port()),
-                        "-Xmx64m",
-                        "-XX:+UseSerialGC",
-                        "-XX:TieredStopAtLevel=1");
+        Site.Balancer balancer = new Site(rig, directory).balancer(config -> configure(config, application.port()));
         Waiting.routed(web, "web.test", "served");
 
         try (ResidentMemory memory = new ResidentMemory(balancer.process().pid())) {
@@ -81,7 +77,9 @@ class StrangersIT {
                         .as("connection %d is served", i)
                         .isEqualTo('H');
             }
-            Figures.tell("resident memory for 10,000 idle connections", (memory.nowKiB() - before) / 1024 + " MB more");
+            Figures.tell(
+                    "resident memory for " + IDLE + " idle connections",
+                    (memory.nowKiB() - before) / 1024 + " MB more");
 
             for (SlowOnes kind : slow) {
                 kind.awaitEnd();

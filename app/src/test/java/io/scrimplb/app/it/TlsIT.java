@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.TestSize;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.cert.X509Certificate;
@@ -19,6 +20,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -228,6 +230,9 @@ class TlsIT {
     private static final class Handshakes implements AutoCloseable {
         private static final int CLIENTS = 2;
 
+        /** After each request. In the full size a handshake is always under way. */
+        private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(TestSize.of(200, 0));
+
         private final Set<X509Certificate> seen = ConcurrentHashMap.newKeySet();
         private final Queue<String> failures = new ConcurrentLinkedQueue<>();
         private final AtomicLong answered = new AtomicLong();
@@ -254,6 +259,7 @@ class TlsIT {
                 } catch (Exception e) {
                     failures.add(e.toString());
                 }
+                LockSupport.parkNanos(PAUSE_NANOS);
             }
             ended.countDown();
         }

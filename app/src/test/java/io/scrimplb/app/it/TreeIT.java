@@ -3,10 +3,6 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.config.ConfigLoader;
-import io.scrimplb.app.config.LoadRequest;
-import io.scrimplb.app.config.LoadedConfig;
-import io.scrimplb.app.config.Overrides;
 import io.scrimplb.app.registry.ListenerTlsPolicy;
 import io.scrimplb.app.registry.TestCluster;
 import io.scrimplb.app.runtime.Backend;
@@ -52,7 +48,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.TreeMap;
@@ -365,7 +360,7 @@ class TreeIT {
                 .put("name", "home")
                 .put("application-port", mirror.port());
         home.putArray("domains").add("home.test");
-        rig.closing(Backend.start(load(site.write("home.json", config), Role.BACKEND)));
+        rig.closing(Backend.start(Site.load(site.write("home.json", config), Role.BACKEND)));
 
         Waiting.until(
                 "served",
@@ -479,18 +474,13 @@ class TreeIT {
         int port = Ports.listen();
         InetAddress address = InetAddress.getByName("127.0.0." + started);
         LoadBalancer balancer = rig.closing(LoadBalancer.start(
-                load(site.write(name + ".json", config), Role.LOAD_BALANCER),
+                Site.load(site.write(name + ".json", config), Role.LOAD_BALANCER),
                 new ListenDefaults(address, port, ListenerTlsPolicy.HTTPS_PORT)));
         Waiting.until("it can be found", () -> Files.exists(site.seedFile()));
         return new Level(
                 balancer,
                 new InetSocketAddress(address, port),
                 new Admin(balancer.adminAddress().orElseThrow().getPort()));
-    }
-
-    private static LoadedConfig load(Path file, Role role) throws Exception {
-        return new ConfigLoader(Map.of(), List.of())
-                .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 
     private static ObjectNode settings(ObjectNode config) {

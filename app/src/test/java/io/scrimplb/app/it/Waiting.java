@@ -12,13 +12,16 @@ final class Waiting {
     /** Fine enough for the figures, coarse enough not to disturb what is measured. */
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(10);
 
-    private static final Duration LONGEST_PAUSE = Duration.ofMillis(300);
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+
+    /** One slow look must not delay the end of a short wait by more than this. */
+    private static final Duration LONGEST_PAUSE_FOR_A_LOOK = Duration.ofMillis(300);
 
     /** A look that starts a process takes the CPU from what it waits for. So it may look for a fifth of the time only. */
     private static final int PAUSES_PER_LOOK = 4;
 
-    /** A long wait needs fewer looks. Its figure is then too high by a twentieth at most. */
-    private static final int PAUSES_PER_WAIT = 20;
+    /** A long wait needs fewer looks. Its figure is then too high by a tenth at most. */
+    private static final int PAUSES_PER_WAIT = 10;
 
     private Waiting() {}
 
@@ -47,12 +50,9 @@ final class Waiting {
     }
 
     private static Duration pauseAfter(Duration look, Duration waited) {
-        Duration pause =
-                Collections.max(List.of(look.multipliedBy(PAUSES_PER_LOOK), waited.dividedBy(PAUSES_PER_WAIT)));
-        if (pause.compareTo(SHORTEST_PAUSE) < 0) {
-            return SHORTEST_PAUSE;
-        }
-        return pause.compareTo(LONGEST_PAUSE) > 0 ? LONGEST_PAUSE : pause;
+        Duration forTheLook = Collections.min(List.of(look.multipliedBy(PAUSES_PER_LOOK), LONGEST_PAUSE_FOR_A_LOOK));
+        Duration forTheWait = Collections.min(List.of(waited.dividedBy(PAUSES_PER_WAIT), LONGEST_PAUSE));
+        return Collections.max(List.of(SHORTEST_PAUSE, forTheLook, forTheWait));
     }
 
     static Duration until(String description, Callable<Boolean> condition) {

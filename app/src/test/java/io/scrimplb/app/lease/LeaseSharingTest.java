@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.lease.SimulatedBalancers.Balancer;
 import io.scrimplb.app.registry.LeasedApplication;
+import io.scrimplb.testing.TestSize;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +22,7 @@ class LeaseSharingTest {
     private static final LeasedApplication BLOG = SimulatedBalancers.application("blog", "10.0.0.7");
 
     static IntStream seeds() {
-        return IntStream.range(0, 40);
+        return IntStream.range(0, TestSize.of(10, 40));
     }
 
     /** One note in ten is lost, and each load balancer is now and then down for up to three minutes. */

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
+import io.scrimplb.testing.TestSize;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -212,9 +213,10 @@ class FramesAttackTest extends AttackTest {
             UnicastHeader3.createDataHeader(1, (short) 2, true),
             new HeartbeatHeader()
         };
+        int messages = TestSize.of(90, 300);
         int closed = 0;
         RawPeer peer = insider(lb1, Role.BACKEND, "noise");
-        for (int i = 0; i < 300; i++) {
+        for (int i = 0; i < messages; i++) {
             int kind = random.nextInt(3);
             Message message = new BytesMessage(
                             random.nextBoolean()
@@ -233,7 +235,7 @@ class FramesAttackTest extends AttackTest {
             peer.message(content);
             peer.closes(i % 3 == 0 ? 10 : 1);
         }
-        assertThat(closed).isGreaterThan(20);
+        assertThat(closed).isGreaterThan(messages / 15);
         clusterCarriesOn("changed messages, secret " + secured);
     }
 

@@ -8,6 +8,7 @@ import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.TestSize;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -141,7 +142,7 @@ class InsiderAttackTest extends AttackTest {
         byte[] request = RawPeer.content(new EmptyMessage(of(lb1))
                 .setFlag(Message.Flag.OOB, Message.Flag.NO_RELIABILITY)
                 .putHeader(VIEWS, new GmsHeader(GmsHeader.GET_CURRENT_VIEW)));
-        for (int i = 0; i < 60_000; i++) {
+        for (int i = 0; i < TestSize.of(3, 15) * BoundedUnicast.UNACKNOWLEDGED; i++) {
             taker.message(request);
             if (i % 1_000 == 0) {
                 taker.flushed();
@@ -438,11 +439,11 @@ class InsiderAttackTest extends AttackTest {
     void additionalConnectionsOfOneMemberReplaceOlderOnes() throws Exception {
         var own = credentials();
         List<RawPeer> all = new ArrayList<>();
-        for (int i = 0; i < 100; i++) {
+        for (int i = 0; i < TestSize.of(20, 100); i++) {
             all.add(attacker(RawPeer.member(port(lb1), own, Role.BACKEND, "many", "test")));
         }
         await().atMost(SOON).until(() -> all.stream().filter(RawPeer::open).count() <= 4);
-        clusterCarriesOn("100 connections of one member");
+        clusterCarriesOn(all.size() + " connections of one member");
     }
 
     private Message view(Address to, byte type, View view, Digest digest, MergeId id) throws Exception {

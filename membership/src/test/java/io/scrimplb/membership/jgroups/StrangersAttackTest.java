@@ -209,11 +209,11 @@ class StrangersAttackTest extends AttackTest {
     void abandonedHandshakesDoNotPreventJoining() throws Exception {
         cluster(true);
         Credentials own = Credentials.of(secret, null);
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < TestSize.of(60, 200); i++) {
             attacker(RawPeer.connect(port(lb1), own));
         }
 
-        clusterCarriesOn("200 full handshakes without a hello");
+        clusterCarriesOn(attackers.size() + " full handshakes without a hello");
 
         for (RawPeer peer : attackers) {
             assertThat(peer.closes(10_000)).isTrue();

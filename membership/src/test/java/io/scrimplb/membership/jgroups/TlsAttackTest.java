@@ -100,6 +100,7 @@ class TlsAttackTest extends AttackTest {
             Process keytool = new ProcessBuilder(
                             Path.of(System.getProperty("java.home"), "bin", "keytool")
                                     .toString(),
+                            "-J-XX:TieredStopAtLevel=1",
                             "-genkeypair",
                             "-keyalg",
                             algorithm,

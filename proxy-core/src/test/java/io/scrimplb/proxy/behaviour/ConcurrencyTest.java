@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 /** Many clients at once. Each must get its own response. */
 @Timeout(60)
 class ConcurrencyTest {
-    private static final int REQUESTS = 400;
+    private static final int REQUESTS = TestSize.of(120, 400);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.spec.ChallengeSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -307,7 +308,7 @@ final class TlsTest {
                 }));
             }
             CertificateSpec last = EC;
-            for (int swap = 0; swap < 12; swap++) {
+            for (int swap = 0; swap < TestSize.of(4, 12); swap++) {
                 int before = answered.get();
                 last = TestAuthority.SHARED.ec("app.example");
                 proxy.swap(secure(endpoint, last).revision(swap));

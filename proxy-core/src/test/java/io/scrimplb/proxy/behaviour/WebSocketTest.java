@@ -15,6 +15,7 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.partners.WebSocketClient;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.partners.WireReader;
+import io.scrimplb.testing.TestSize;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
@@ -269,11 +270,12 @@ class WebSocketTest {
     void clientsThatResetWhileTheyUpgradeLeaveNothingBehind(Transport transport) throws Exception {
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
 
-        for (int i = 0; i < 300; i++) {
+        int clients = TestSize.of(60, 300);
+        for (int i = 0; i < clients; i++) {
             proxy.client().send(HANDSHAKE).reset();
         }
 
-        proxy.awaitPassedOn(300);
+        proxy.awaitPassedOn(clients);
         proxy.awaitNothingInFlight();
     }
 }
