@@ -14,6 +14,7 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.TestSize;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
@@ -166,7 +167,7 @@ final class CostOfNamesTest {
         ProxySpec named = new ProxySpec(
                 1, spec.listeners(), routes, spec.upstreams(), LimitSpec.defaults(), TimeoutSpec.defaults(), List.of());
         double best = Double.MAX_VALUE;
-        for (int i = 0; i < 5; i++) {
+        for (int i = 0; i < TestSize.of(2, 5); i++) {
             long start = THREADS.getCurrentThreadCpuTime();
             CompiledSpec compiled = CompiledSpec.empty(LOOPS, NO_TLS).next(named);
             best = Math.min(best, (THREADS.getCurrentThreadCpuTime() - start) / 1e6);

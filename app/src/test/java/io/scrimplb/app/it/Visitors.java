@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
@@ -30,12 +31,12 @@ import java.util.concurrent.locks.LockSupport;
 final class Visitors {
     private static final int HTTP = 8080;
     private static final int TCP = 8500;
-    private static final long PERIOD_NANOS = 25_000_000;
     private static final int PATIENCE_MILLIS = 10_000;
     private static final int CONNECT_MILLIS = 1_000;
 
     private static final AtomicInteger NONE = new AtomicInteger();
 
+    private final long periodNanos;
     private final String[] balancers;
     private final AtomicInteger turn = new AtomicInteger();
     private final AtomicLong slowest = new AtomicLong();
@@ -56,22 +57,24 @@ final class Visitors {
         void make() throws IOException;
     }
 
-    private Visitors(String... balancers) {
+    private Visitors(long periodNanos, String... balancers) {
+        this.periodNanos = periodNanos;
         this.balancers = balancers;
     }
 
-    /** @param args the addresses of the load balancers */
+    /** @param args milliseconds from one request of a visitor to its next, then the addresses of the load balancers */
     public static void main(String[] args) throws IOException {
-        Visitors visitors = new Visitors(args);
+        String[] balancers = Arrays.copyOfRange(args, 1, args.length);
+        Visitors visitors = new Visitors(TimeUnit.MILLISECONDS.toNanos(Long.parseLong(args[0])), balancers);
         for (int i = 0; i < 2; i++) {
             visitors.keep("new", visitors::newConnection);
             visitors.keep("kept", visitors::keptConnection);
         }
-        for (String balancer : args) {
+        for (String balancer : balancers) {
             visitors.keep("websocket", () -> visitors.webSocket(balancer));
             visitors.keep("tcp", () -> visitors.tcp(balancer));
         }
-        visitors.awaitAll(args.length);
+        visitors.awaitAll(balancers.length);
         System.out.println("all are there");
         BufferedReader steps = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
         for (String step = steps.readLine(); step != null; step = steps.readLine()) {
@@ -83,7 +86,7 @@ final class Visitors {
         while (tally.getOrDefault("begun-websocket", NONE).get() < balancers
                 || tally.getOrDefault("begun-tcp", NONE).get() < balancers
                 || tally.getOrDefault("served", NONE).get() < balancers) {
-            LockSupport.parkNanos(PERIOD_NANOS);
+            LockSupport.parkNanos(periodNanos);
         }
     }
 
@@ -93,11 +96,11 @@ final class Visitors {
         long end = System.nanoTime();
         while (onTheirWay.values().stream().anyMatch(start -> start - end < 0)
                 || sessions.values().stream().anyMatch(start -> start - end < 0)) {
-            LockSupport.parkNanos(PERIOD_NANOS / 10);
+            LockSupport.parkNanos(periodNanos / 10);
         }
         // A step may be shorter than the pause between two requests.
         while (tally.getOrDefault("served", NONE).get() == 0 && trouble.get() == 0) {
-            LockSupport.parkNanos(PERIOD_NANOS / 10);
+            LockSupport.parkNanos(periodNanos / 10);
         }
         Map<String, Integer> taken = new TreeMap<>();
         tally.forEach((key, count) -> taken.put(key, count.getAndSet(0)));
@@ -123,7 +126,7 @@ final class Visitors {
                             String cause = e instanceof EOFException ? "closed" : String.valueOf(e.getMessage());
                             trouble.accumulateAndGet(System.nanoTime() - stepNanos, Math::max);
                             count("FAILED-" + kind + "-" + cause.replaceAll("[^A-Za-z0-9]+", "-"));
-                            LockSupport.parkNanos(PERIOD_NANOS);
+                            LockSupport.parkNanos(periodNanos);
                         }
                     }
                 },
@@ -258,7 +261,7 @@ final class Visitors {
             try {
                 return connect(balancer, port);
             } catch (IOException e) {
-                LockSupport.parkNanos(PERIOD_NANOS);
+                LockSupport.parkNanos(periodNanos);
             }
         }
     }
@@ -274,17 +277,17 @@ final class Visitors {
                     throw new EOFException("no answer");
                 }
                 sessions.put(Thread.currentThread(), start);
-                pause(start + 3 * PERIOD_NANOS);
+                pause(start + 3 * periodNanos);
             }
         } catch (IOException e) {
             count("ended-" + kind);
         }
     }
 
-    private static void pause(long startNanos) {
-        for (long left = startNanos + PERIOD_NANOS - System.nanoTime();
+    private void pause(long startNanos) {
+        for (long left = startNanos + periodNanos - System.nanoTime();
                 left > 0;
-                left = startNanos + PERIOD_NANOS - System.nanoTime()) {
+                left = startNanos + periodNanos - System.nanoTime()) {
             LockSupport.parkNanos(left);
         }
     }

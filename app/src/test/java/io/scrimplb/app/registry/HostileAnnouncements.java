@@ -4,9 +4,11 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** Announcements of a hostile member: large, and different each time. */
 public final class HostileAnnouncements {
@@ -19,6 +21,10 @@ public final class HostileAnnouncements {
 
     /** Up to 500 applications with up to 100 domains and 32 paths, some of them the same as before. */
     public static Application[] applications(Random random) {
+        return stream(random).toArray(Application[]::new);
+    }
+
+    private static Stream<Application> stream(Random random) {
         int count = 1 + random.nextInt(500);
         int domains = 1 + random.nextInt(100);
         int paths = 1 + random.nextInt(32);
@@ -39,8 +45,7 @@ public final class HostileAnnouncements {
                         null,
                         1 + random.nextInt(1000),
                         random.nextBoolean() ? "round-robin" : null,
-                        ApplicationOptions.NONE))
-                .toArray(Application[]::new);
+                        ApplicationOptions.NONE));
     }
 
     private static String domain(Random random, int names) {
@@ -53,7 +58,9 @@ public final class HostileAnnouncements {
     public static List<Application> fitting(Random random, int bytes) {
         List<Application> fitting = new ArrayList<>();
         int size = 0;
-        for (Application application : applications(random)) {
+        // One by one: most would not fit, and making them takes long.
+        for (Iterator<Application> all = stream(random).iterator(); all.hasNext(); ) {
+            Application application = all.next();
             size += APPLICATION_BYTES + size(application.domains()) + size(application.paths());
             if (size > bytes) {
                 break;

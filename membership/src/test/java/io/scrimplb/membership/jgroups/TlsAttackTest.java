@@ -104,6 +104,8 @@ class TlsAttackTest extends AttackTest {
                             "-genkeypair",
                             "-keyalg",
                             algorithm,
+                            "-keysize",
+                            algorithm.equals("RSA") ? "2048" : "256",
                             "-alias",
                             "a",
                             "-dname",

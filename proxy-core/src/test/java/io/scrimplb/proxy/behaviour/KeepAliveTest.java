@@ -9,6 +9,7 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ResettingEndpoint;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -225,7 +226,7 @@ class KeepAliveTest {
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
         RawClient client = proxy.client();
 
-        for (int i = 0; i < 200; i++) {
+        for (int i = 0; i < TestSize.of(50, 200); i++) {
             assertThat(client.get("a.test", "/" + i).status()).isEqualTo(200);
         }
     }
