@@ -104,6 +104,7 @@ class SecretCommandsTest {
         assertThat(grant.role()).contains(Role.BACKEND);
         assertThat(grant.claims().allowsDomain("*")).isTrue();
         assertThat(grant.claims().ports()).containsExactly(new PortRange(1, 65_535));
+        assertThat(grant.claims().addresses()).as("addresses besides its own").isEmpty();
         assertThat(grant.claims().unlimited())
                 .as("so that it is told from the secret")
                 .isFalse();

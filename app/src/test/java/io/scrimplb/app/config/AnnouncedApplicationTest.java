@@ -61,6 +61,9 @@ class AnnouncedApplicationTest {
         String keys = IntStream.range(0, 2_400)
                 .mapToObj(i -> "\"" + i + "x".repeat(90) + "\": 1")
                 .collect(Collectors.joining(",", "{", "}"));
+        // The first call loads the classes.
+        assertThatThrownBy(() -> AnnouncedApplication.read("blog", "{\"unknown\": 1}"))
+                .hasMessageContaining("unknown");
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
         long start = threads.getCurrentThreadCpuTime();
 

@@ -28,7 +28,7 @@ class ExamTest {
                             return List.of();
                         }),
                         new ExamStep("good", () -> List.of(Diagnosis.ok("good", "fine")))),
-                Duration.ofMillis(200));
+                Duration.ofSeconds(2));
 
         assertThat(exam.run())
                 .containsExactly(

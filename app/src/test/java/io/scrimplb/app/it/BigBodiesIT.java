@@ -36,6 +36,9 @@ class BigBodiesIT {
 
     private static final long HTTP2_UPLOAD = TestSize.of(256, 512) * MEGABYTE;
 
+    /** In the full size, the memory of the optimising compiler counts, too. */
+    private static final String COMPILERS = "-XX:TieredStopAtLevel=" + TestSize.of(1, 4);
+
     /** Heap and direct memory are 80 MB, the JVM itself needs the rest. */
     private static final long MOST_KIB = 200 * 1024;
 
@@ -68,7 +71,7 @@ class BigBodiesIT {
                             big.put("name", "big").put("listen-port", port);
                             big.putArray("addresses").add("127.0.0.1:" + originPort);
                         },
-                        Rig.smallJvmWith("-Xmx48m", "-XX:MaxDirectMemorySize=32m"));
+                        Rig.smallJvmWith("-Xmx48m", "-XX:MaxDirectMemorySize=32m", Rig.WARM_UP, COMPILERS));
         // A first exchange, so that what is loaded once is not counted as growth.
         assertThat(download(MEGABYTE)).isEqualTo(origin.checksum(MEGABYTE));
         memory = rig.closing(new ResidentMemory(balancer.process().pid()));

@@ -58,9 +58,6 @@ class ChaosIT {
     private static final Pattern SLOWEST = Pattern.compile("slowest-ms=([0-9]+)");
     private static final Pattern SLOWEST_POST = Pattern.compile("slowest-post-ms=([0-9]+)");
 
-    /** From one request of a visitor to its next. */
-    private static final int VISIT_MILLIS = TestSize.of(75, 25);
-
     @RegisterExtension
     final Rig rig = new Rig();
 
@@ -98,8 +95,7 @@ class ChaosIT {
             startBackend(host);
         }
         awaitAllInUse();
-        visitors = rig.main(Visitors.class, fabric, "client", "" + VISIT_MILLIS, address("one"), address("two"));
-        visitors.awaitStdout(line -> line.equals("all are there"), "that all are there");
+        visitors = rig.visitors(fabric, address("one"), address("two"));
     }
 
     @Test

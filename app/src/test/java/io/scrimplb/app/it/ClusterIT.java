@@ -83,7 +83,7 @@ class ClusterIT {
         assertThat(answers("lb1")).isEqualTo(all);
 
         fabric.plug("lb1");
-        Duration healed = Waiting.until("both agree again", () -> agreed(5, 3));
+        Duration healed = Waiting.timed("both agree again", () -> agreed(5, 3));
         Figures.tell("healed partition to agreement of both load balancers", healed);
         assertThat(answers("lb1")).isEqualTo(Set.of("a", "b", "c"));
         assertThat(answers("lb2")).isEqualTo(Set.of("a", "b", "c"));

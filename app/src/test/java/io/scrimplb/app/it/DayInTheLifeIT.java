@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,9 +36,6 @@ class DayInTheLifeIT {
     private static final String DRAIN = "500ms";
     /** What ends WebSockets and TCP sessions: the end of a process that carries them. */
     private static final boolean ENDS_SESSIONS = true;
-
-    /** From one request of a visitor to its next. */
-    private static final int VISIT_MILLIS = TestSize.of(75, 25);
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -78,8 +74,7 @@ class DayInTheLifeIT {
         }
         awaitEndpoints("shop", "two:8081");
         awaitEndpoints("db", "two:5432");
-        visitors = rig.main(Visitors.class, fabric, "client", "" + VISIT_MILLIS, address("one"), address("two"));
-        visitors.awaitStdout(line -> line.equals("all are there"), "that all are there");
+        visitors = rig.visitors(fabric, address("one"), address("two"));
 
         step("add an application", !ENDS_SESSIONS, () -> {
             sessions("three", "blog=8082");

@@ -26,7 +26,7 @@ class DemoIT {
     void answersComeFromBothBackendsInTurnAndTermEndsItWithoutLeftovers(@TempDir Path temporary) throws Exception {
         long start = System.nanoTime();
         Scrimp demo = rig.scrimp("demo")
-                .jvm(Rig.smallJvmWith("-Djava.io.tmpdir=" + temporary))
+                .jvm(Rig.smallJvmWith(Rig.WARM_UP, "-Djava.io.tmpdir=" + temporary))
                 .start();
         String line = demo.awaitStdout(candidate -> candidate.contains("URL"), "its URL");
         Figures.tell("demo, from the command to its URL", Figures.since(start));

@@ -42,9 +42,9 @@ class FailureIT {
             awaitEndpoints(balancer, 2);
             backend.kill();
             long start = System.nanoTime();
-            Waiting.until("the killed one is not used", () -> used(balancer).equals(survivor));
+            Waiting.timed("the killed one is not used", () -> used(balancer).equals(survivor));
             unused.add(Figures.since(start));
-            Waiting.until(
+            Waiting.timed(
                     "the killed one is out of the table",
                     () -> endpoints(balancer).equals(survivor));
             gone.add(Figures.since(start));
@@ -69,7 +69,7 @@ class FailureIT {
         backend.signal("STOP");
         List<String> survivor = List.of("127.0.0.1:" + steady.port());
         Duration out =
-                Waiting.until("the hung one is not used", () -> used(balancer).equals(survivor));
+                Waiting.timed("the hung one is not used", () -> used(balancer).equals(survivor));
         for (int i = 0; i < 4; i++) {
             assertThat(HttpClientConnection.get(port, "web.test", "/").body()).isEqualTo("steady");
         }
@@ -100,7 +100,7 @@ class FailureIT {
         assertThat(leaving.requests()).isGreaterThan(REQUESTS_PER_SECOND / 2);
 
         backend.term();
-        Duration out = Waiting.until(
+        Duration out = Waiting.timed(
                 "the leaving one is out of the table",
                 () -> endpoints(balancer).equals(List.of("127.0.0.1:" + staying.port())));
         long last = leaving.requests();

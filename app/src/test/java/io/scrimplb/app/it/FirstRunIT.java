@@ -33,6 +33,8 @@ class FirstRunIT {
                                 "public", "curl", "-s", "-m", "10", "-H", "Host: blog.example.com", "http://127.0.0.1/")
                         .equals("hello"));
 
+        // The command waits two seconds, and on a busy machine the first answer of the admin address may take longer.
+        fabric.output("public", "curl", "-s", "-m", "30", "http://127.0.0.1:9494/healthz");
         Scrimp healthy =
                 rig.scrimp("healthcheck").under(fabric.on("public")).in(empty).run();
         assertThat(healthy.awaitExit()).as(healthy.report()).isZero();

@@ -240,7 +240,7 @@ class FullHeapIT {
 
     @Test
     void aProcessThatWasStoppedForAWhileGoesOn() throws Exception {
-        start(Rig.smallJvmWith(SMALL_HEAP));
+        start(Rig.smallJvmWith(SMALL_HEAP, Rig.WARM_UP));
         balancer.process().signal("STOP");
         assertLivesFor(Duration.ofSeconds(6));
         balancer.process().signal("CONT");

@@ -35,14 +35,17 @@ final class Load implements AutoCloseable {
         this.path = path;
         this.periodNanos = 1_000_000_000L * CONNECTIONS / requestsPerSecond;
         for (int i = 0; i < CONNECTIONS; i++) {
-            Thread thread = new Thread(this::run, "load-" + i);
+            // The threads take turns, as those of FreshConnections do.
+            long delayNanos = i * periodNanos / CONNECTIONS;
+            Thread thread = new Thread(() -> run(delayNanos), "load-" + i);
             thread.setDaemon(true);
             threads.add(thread);
             thread.start();
         }
     }
 
-    private void run() {
+    private void run(long delayNanos) {
+        LockSupport.parkNanos(delayNanos);
         while (!ending) {
             try (HttpClientConnection exchange = new HttpClientConnection(port)) {
                 long next = System.nanoTime();

@@ -63,7 +63,7 @@ class ReplaceIT {
             own.put("tls-chain-location", chain.toString()).put("tls-key-location", key.toString());
             own.putArray("plain-ports").add(port);
         });
-        site.embeddedBackend("web", application.port(), HOST, port);
+        site.backend("web", application.port(), HOST, port);
         site.embeddedBackend("secure", application.port(), HOST, tlsPort);
         Waiting.routed(port, HOST, "web");
         Waiting.until("https is routed", () -> secure().get(HOST, "/").status() == 200);

@@ -115,7 +115,7 @@ class RestartIT {
         Path state = directory.resolve("state");
         Site.Balancer first =
                 site.balancer(config -> config.putObject("load-balancer-config").put("state-dir", state.toString()));
-        site.embeddedBackend("web", application.port(), "web.test", port);
+        site.backend("web", application.port(), "web.test", port);
         Waiting.routed(port, "web.test", "web");
         Waiting.until(
                 "it is on disk",

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.TestSize;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -36,6 +37,9 @@ final class Rig implements AfterEachCallback {
             "-XX:TieredStopAtLevel=1",
             "-XX:-UsePerfData",
             "-Dscrimp.warm-up.limit-millis=0");
+
+    /** For {@link #smallJvmWith}: a load balancer warms up, as it does by default. */
+    static final String WARM_UP = "-Dscrimp.warm-up.limit-millis=1000";
 
     /** Without this the processes of a build that was started with nohup, or with & in a script, ignore HUP or INT. */
     private static final List<String> DEFAULT_SIGNALS = whereItRuns("env", "--default-signal=HUP,INT");
@@ -142,6 +146,14 @@ final class Rig implements AfterEachCallback {
     Scrimp applications(Class<?> main, Fabric fabric, String host, String... applications) throws IOException {
         Scrimp process = main(main, fabric, host, applications);
         process.awaitStdout(line -> line.equals("all answer"), "that all answer");
+        return process;
+    }
+
+    /** {@link Visitors} of two load balancers, on the host "client"; waits until all are served. */
+    Scrimp visitors(Fabric fabric, String one, String other) throws IOException {
+        String periodMillis = "" + TestSize.of(75, 25);
+        Scrimp process = main(Visitors.class, fabric, "client", periodMillis, one, other);
+        process.awaitStdout(line -> line.equals("all are there"), "that all are there");
         return process;
     }
 

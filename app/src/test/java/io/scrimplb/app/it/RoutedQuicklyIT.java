@@ -94,7 +94,7 @@ class RoutedQuicklyIT {
 
         wait = CpuWait.fromNowOn(agent, balancer.process());
         Files.delete(file);
-        Duration removed = Waiting.until(
+        Duration removed = Waiting.timed(
                 "shop is out of the table",
                 () -> balancer.admin().endpoints("shop").isEmpty());
         assertThat(wait.subtractedFrom(removed)).as("removed").isLessThanOrEqualTo(FILE_CHANGE);

@@ -17,7 +17,7 @@ class SecretsIT {
     /** Everything, but for one class of Netty's that tells with stack traces what the JVM lacks. */
     private static final String[] TALKATIVE = Rig.smallJvmWith(
             // The warm-up logs, too.
-            "-Dscrimp.warm-up.limit-millis=50000",
+            Rig.WARM_UP,
             "-Dorg.slf4j.simpleLogger.defaultLogLevel=trace",
             "-Dorg.slf4j.simpleLogger.log.io.netty.util.internal.PlatformDependent0=info");
 

@@ -134,8 +134,8 @@ final class Site {
     }
 
     /**
-     * Starts a backend with one application in this JVM, for a test that neither ends it nor reads its log. That takes a tenth of the
-     * processor time of a process.
+     * Starts a backend with one application in this JVM, which takes less processor time than a process. Only for a backend that sets the
+     * scene: nobody can kill it, and the {@link Rig} does not look for stack traces in its log.
      */
     void embeddedBackend(String name, int applicationPort, String domain, int listenPort) throws Exception {
         embeddedBackend(backendFile(config -> config.putObject("backend-config")

@@ -218,7 +218,7 @@ class StrangersIT {
         private final AtomicBoolean over = new AtomicBoolean();
         private volatile Duration slowest = Duration.ZERO;
         private volatile int served;
-        private volatile Exception failure;
+        private volatile Throwable failure;
 
         Polite(int port) {
             super("polite-client");
@@ -238,7 +238,7 @@ class StrangersIT {
                     served++;
                     LockSupport.parkNanos(PAUSE_NANOS);
                 }
-            } catch (IOException e) {
+            } catch (IOException | AssertionError e) {
                 failure = e;
             }
         }

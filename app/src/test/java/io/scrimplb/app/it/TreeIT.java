@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.registry.ListenerTlsPolicy;
 import io.scrimplb.app.registry.TestCluster;
-import io.scrimplb.app.runtime.Backend;
 import io.scrimplb.app.runtime.ListenDefaults;
 import io.scrimplb.app.runtime.LoadBalancer;
 import io.scrimplb.membership.Claims;
@@ -360,7 +359,7 @@ class TreeIT {
                 .put("name", "home")
                 .put("application-port", mirror.port());
         home.putArray("domains").add("home.test");
-        rig.closing(Backend.start(Site.load(site.write("home.json", config), Role.BACKEND)));
+        site.embeddedBackend(site.write("home.json", config));
 
         Waiting.until(
                 "served",

@@ -5,6 +5,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import org.awaitility.Awaitility;
 
 /** Waits for what another process does. */
@@ -12,15 +13,15 @@ final class Waiting {
     /** Fine enough for the figures, coarse enough not to disturb what is measured. */
     private static final Duration SHORTEST_PAUSE = Duration.ofMillis(10);
 
-    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+    /** For {@link #timed}, and after a look that took long. */
+    private static final Duration FINE_PAUSE = Duration.ofMillis(300);
 
-    /** One slow look must not delay the end of a short wait by more than this. */
-    private static final Duration LONGEST_PAUSE_FOR_A_LOOK = Duration.ofMillis(300);
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
 
     /** A look that starts a process takes the CPU from what it waits for. So it may look for a fifth of the time only. */
     private static final int PAUSES_PER_LOOK = 4;
 
-    /** A long wait needs fewer looks. Its figure is then too high by a tenth at most. */
+    /** A long wait needs fewer looks. Its figure is then too high by a tenth at most, and by a twentieth if it is timed. */
     private static final int PAUSES_PER_WAIT = 10;
 
     private Waiting() {}
@@ -31,11 +32,30 @@ final class Waiting {
      * @return how long it took
      */
     static Duration until(String description, Duration limit, Callable<Boolean> condition) {
+        return await(
+                description, limit, waited -> shorter(waited.dividedBy(PAUSES_PER_WAIT), LONGEST_PAUSE), condition);
+    }
+
+    /** As {@link #until}, but looks more often. For a test that holds the time against a limit. */
+    static Duration timed(String description, Callable<Boolean> condition) {
+        return await(
+                description,
+                Scrimp.PATIENCE,
+                waited -> shorter(waited.dividedBy(2 * PAUSES_PER_WAIT), FINE_PAUSE),
+                condition);
+    }
+
+    /** @param pause the least pause after so long a wait */
+    private static Duration await(
+            String description, Duration limit, UnaryOperator<Duration> pause, Callable<Boolean> condition) {
         long start = System.nanoTime();
         AtomicLong look = new AtomicLong();
         Awaitility.await(description)
                 .pollDelay(Duration.ZERO)
-                .pollInterval((count, previous) -> pauseAfter(Duration.ofNanos(look.get()), Figures.since(start)))
+                .pollInterval((count, previous) -> Collections.max(List.of(
+                        SHORTEST_PAUSE,
+                        shorter(Duration.ofNanos(look.get() * PAUSES_PER_LOOK), FINE_PAUSE),
+                        pause.apply(Figures.since(start)))))
                 .atMost(limit)
                 .ignoreExceptions()
                 .until(() -> {
@@ -49,10 +69,8 @@ final class Waiting {
         return Figures.since(start);
     }
 
-    private static Duration pauseAfter(Duration look, Duration waited) {
-        Duration forTheLook = Collections.min(List.of(look.multipliedBy(PAUSES_PER_LOOK), LONGEST_PAUSE_FOR_A_LOOK));
-        Duration forTheWait = Collections.min(List.of(waited.dividedBy(PAUSES_PER_WAIT), LONGEST_PAUSE));
-        return Collections.max(List.of(SHORTEST_PAUSE, forTheLook, forTheWait));
+    private static Duration shorter(Duration one, Duration other) {
+        return one.compareTo(other) < 0 ? one : other;
     }
 
     static Duration until(String description, Callable<Boolean> condition) {
@@ -61,7 +79,7 @@ final class Waiting {
 
     /** Until a request through a listener gets the expected body. */
     static Duration routed(int port, String host, String body) {
-        return until(
+        return timed(
                 host + " at " + port + " answers " + body,
                 () -> HttpClientConnection.get(port, host, "/").body().equals(body));
     }

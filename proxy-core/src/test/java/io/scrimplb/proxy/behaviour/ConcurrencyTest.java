@@ -43,7 +43,7 @@ class ConcurrencyTest {
         List<CompletableFuture<HttpResponse<String>>> answers = new ArrayList<>();
 
         for (int i = 0; i < REQUESTS; i++) {
-            byte[] body = BodyBytes.of(i, i * 37 % 20_000);
+            byte[] body = BodyBytes.of(i, i * 20_000 / REQUESTS);
             HttpRequest request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + address.getPort() + "/" + i))
                     .POST(HttpRequest.BodyPublishers.ofByteArray(body))
                     .build();
@@ -53,7 +53,8 @@ class ConcurrencyTest {
         for (int i = 0; i < REQUESTS; i++) {
             HttpResponse<String> answer = answers.get(i).get(30, TimeUnit.SECONDS);
             assertThat(answer.statusCode()).isEqualTo(200);
-            assertThat(answer.body()).isEqualTo("/" + i + " " + BodyBytes.digest(BodyBytes.of(i, i * 37 % 20_000)));
+            assertThat(answer.body())
+                    .isEqualTo("/" + i + " " + BodyBytes.digest(BodyBytes.of(i, i * 20_000 / REQUESTS)));
         }
     }
 

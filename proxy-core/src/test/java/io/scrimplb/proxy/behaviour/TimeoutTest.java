@@ -24,6 +24,15 @@ class TimeoutTest {
 
     private final RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
 
+    /** The first request of a JVM loads classes, which may take longer than {@link #SHORT}. So one is sent before the limits count. */
+    private void startWarm(SpecBuilder spec) throws IOException {
+        proxy.start(SpecBuilder.webTo(proxy.with(RecordingEndpoint.start()).address()));
+        try (RawClient first = RawClient.connect(proxy.entry())) {
+            assertThat(first.get("a.test", "/").status()).isEqualTo(200);
+        }
+        proxy.swap(spec);
+    }
+
     @Test
     void aHeadThatStallsIs408AndTheConnectionEnds() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address()).clientHeader(SHORT));
@@ -79,7 +88,7 @@ class TimeoutTest {
 
     @Test
     void anIdleConnectionIsClosedQuietly() throws Exception {
-        proxy.start(SpecBuilder.webTo(endpoint.address()).clientIdle(SHORT));
+        startWarm(SpecBuilder.webTo(endpoint.address()).clientIdle(SHORT));
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
@@ -113,7 +122,7 @@ class TimeoutTest {
                     }
                     exchange.send(200, "late");
                 }));
-        proxy.start(SpecBuilder.webTo(slow.address()).clientIdle(SHORT).clientHeader(SHORT));
+        startWarm(SpecBuilder.webTo(slow.address()).clientIdle(SHORT).clientHeader(SHORT));
 
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("late");
     }

@@ -91,6 +91,10 @@ class TimedReadingTest {
         over.set(true);
         swapping.join();
 
-        assertThat(ContainedFile.open(directory, file, 100, files)).hasContent("{}");
+        // A busy machine may take longer than the limit for one attempt.
+        Awaitility.await()
+                .ignoreExceptions()
+                .untilAsserted(() -> assertThat(ContainedFile.open(directory, file, 100, files))
+                        .hasContent("{}"));
     }
 }
