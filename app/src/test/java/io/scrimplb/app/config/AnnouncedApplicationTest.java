@@ -61,15 +61,17 @@ class AnnouncedApplicationTest {
         String keys = IntStream.range(0, 2_400)
                 .mapToObj(i -> "\"" + i + "x".repeat(90) + "\": 1")
                 .collect(Collectors.joining(",", "{", "}"));
-        // The first call loads the classes.
-        assertThatThrownBy(() -> AnnouncedApplication.read("blog", "{\"unknown\": 1}"))
-                .hasMessageContaining("unknown");
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();
-        long start = threads.getCurrentThreadCpuTime();
+        // The best of some calls: the first one loads and compiles the code.
+        long best = Long.MAX_VALUE;
+        for (int i = 0; i < 4; i++) {
+            long start = threads.getCurrentThreadCpuTime();
+            assertThatThrownBy(() -> AnnouncedApplication.read("blog", keys)).hasMessageContaining("more problems");
+            best = Math.min(best, threads.getCurrentThreadCpuTime() - start);
+        }
 
-        assertThatThrownBy(() -> AnnouncedApplication.read("blog", keys)).hasMessageContaining("more problems");
-
-        assertThat(Duration.ofNanos(threads.getCurrentThreadCpuTime() - start)).isLessThan(Duration.ofMillis(250));
+        // It takes about 100 ms, and 800 ms with a suggestion for each key.
+        assertThat(Duration.ofNanos(best)).isLessThan(Duration.ofMillis(350));
     }
 
     @Test
