@@ -433,12 +433,9 @@
             <argLine>${scrimp.test.jvm} -Dscrimp.test.full=${scrimp.test.full}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <enablePropertiesElement>false</enablePropertiesElement>
-            <!-- They wait for other processes most of the time. Each takes ports of its own. -->
+            <!-- They wait for other processes most of the time. -->
             <forkCount>4</forkCount>
             <runOrder>alphabetical</runOrder>
-            <systemPropertyVariables>
-              <scrimp.test.fork>${surefire.forkNumber}</scrimp.test.fork>
-            </systemPropertyVariables>
             <!-- For all tests of a process together, which take 7 minutes on a slow machine. Each test has its own limit. -->
             <forkedProcessTimeoutInSeconds>2400</forkedProcessTimeoutInSeconds>
           </configuration>

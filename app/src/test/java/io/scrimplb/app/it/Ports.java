@@ -1,6 +1,7 @@
 package io.scrimplb.app.it;
 
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.util.Queue;
@@ -12,25 +13,23 @@ final class Ports {
     /** Inside what a load balancer lets backends open by default, above what the demo takes. */
     private static final int FIRST = 8100;
 
-    /** A build runs this many processes with tests at a time (forkCount of Failsafe). Each takes every fourth port. */
-    private static final int PROCESSES = 4;
-
-    private static final int OWN = FIRST + Integer.getInteger("scrimp.test.fork", 0) % PROCESSES;
+    /** Every fourth port, so that the ports next to one that a test has are in no other test's use. */
+    private static final int STEP = 4;
 
     private static final int COUNT = 222;
-    /** Another build at the same time starts elsewhere. */
+    /** All test processes of a machine share the ports. Each starts elsewhere. */
     private static final AtomicInteger NEXT =
             new AtomicInteger((int) (ProcessHandle.current().pid() * 37 % COUNT));
 
-    /** Hold the ports until this process ends, without listening, so that no other test gets them. */
+    /** Hold the ports until the test ends, without listening, so that no other test gets them. */
     private static final Queue<Socket> HOLDERS = new ConcurrentLinkedQueue<>();
 
     private Ports() {}
 
-    /** A port at which a load balancer may listen for clients; never the same one twice. */
+    /** A port at which a load balancer may listen for clients; never the same one twice in a test. */
     static int listen() {
         for (int i = 0; i < COUNT; i++) {
-            int port = OWN + PROCESSES * Math.floorMod(NEXT.getAndIncrement(), COUNT);
+            int port = FIRST + STEP * Math.floorMod(NEXT.getAndIncrement(), COUNT);
             Socket holder = new Socket();
             try {
                 holder.setReuseAddress(false);
@@ -41,6 +40,7 @@ final class Ports {
                 return port;
             } catch (IOException taken) {
                 // The next one may be free.
+                close(holder);
             }
         }
         throw new IllegalStateException("no free port from " + FIRST + " on");
@@ -49,5 +49,20 @@ final class Ports {
     /** Any port, from the same range, so that no outgoing connection of this machine gets it meanwhile. */
     static int any() {
         return listen();
+    }
+
+    /** Gives all ports back, after a test. Otherwise two builds on one machine would use up the range. */
+    static void release() {
+        for (Socket holder = HOLDERS.poll(); holder != null; holder = HOLDERS.poll()) {
+            close(holder);
+        }
+    }
+
+    private static void close(Socket holder) {
+        try {
+            holder.close();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
     }
 }

@@ -275,6 +275,7 @@ final class Rig implements AfterEachCallback {
         for (AutoCloseable resource : started) {
             resource.close();
         }
+        Ports.release();
         List<String> traces = new ArrayList<>();
         for (Scrimp process : processes) {
             if (!process.stackTraceLines().isEmpty()) {

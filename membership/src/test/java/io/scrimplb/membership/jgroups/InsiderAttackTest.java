@@ -89,7 +89,10 @@ class InsiderAttackTest extends AttackTest {
 
     /** Checks the stored bytes. Messages that are just being processed disappear soon. */
     private static void keepsLessThan(long bytes, long before) {
+        // A look stops all threads for two collections. The members need time between the looks.
         await().atMost(SOON)
+                .pollDelay(Duration.ZERO)
+                .pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> assertThat(LiveHeap.bytes() - before).isLessThan(bytes));
     }
 
