@@ -51,7 +51,10 @@ final class Ports {
         return listen();
     }
 
-    /** Gives all ports back, after a test. Otherwise two builds on one machine would use up the range. */
+    /**
+     * Gives all ports back, after a test. Otherwise two builds on one machine would use up the range. A port that had connections
+     * is free a minute later (TIME_WAIT).
+     */
     static void release() {
         for (Socket holder = HOLDERS.poll(); holder != null; holder = HOLDERS.poll()) {
             close(holder);

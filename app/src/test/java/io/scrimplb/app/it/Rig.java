@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
+import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.scrimplb.app.jvm.MemoryPlan;
@@ -24,6 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.function.Executable;
 
 /**
  * Starts what a test needs and ends all of it after the test, whatever came of it. When a test failed it prints what the
@@ -272,9 +274,8 @@ final class Rig implements AfterEachCallback {
             System.out.println("What the processes of " + context.getDisplayName() + " said:");
             processes.forEach(process -> System.out.println(process.report()));
         }
-        for (AutoCloseable resource : started) {
-            resource.close();
-        }
+        // All of them, even if one fails: what runs on would disturb the test that gets its ports.
+        assertAll("closing", started.stream().map(resource -> (Executable) resource::close));
         Ports.release();
         List<String> traces = new ArrayList<>();
         for (Scrimp process : processes) {

@@ -67,7 +67,7 @@ class TimeoutTest {
 
     @Test
     void theTimeForAHeadBeginsAnewWithEachRequest() throws Exception {
-        proxy.start(SpecBuilder.webTo(endpoint.address()).clientHeader(SHORT));
+        startWarm(SpecBuilder.webTo(endpoint.address()).clientHeader(SHORT));
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
