@@ -2,6 +2,7 @@ package io.scrimplb.membership.bench;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.bench.Network.Place;
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -18,7 +19,6 @@ final class BenchCluster implements AutoCloseable {
     private static final int CROWD_MB = 128;
 
     private static final int CROWD_MEMBER_MB = 16;
-    private static final int LOAD_BALANCER_PORT = 17_946;
     /** Timeouts for a common view, at the start and after an event; s. */
     private static final int FORM_SECONDS = 120;
 
@@ -29,6 +29,7 @@ final class BenchCluster implements AutoCloseable {
     private final int size;
     private final ClusterViews sight = new ClusterViews();
     private final Map<Place, MemberProcess> hosts = new EnumMap<>(Place.class);
+    private final Map<Place, Integer> ports = new EnumMap<>(Place.class);
     private final Map<String, Place> members = new LinkedHashMap<>();
     private int generation;
 
@@ -110,8 +111,8 @@ final class BenchCluster implements AutoCloseable {
         return place == Place.LB1 || place == Place.LB2;
     }
 
-    private static int port(Place place) {
-        return lb(place) ? LOAD_BALANCER_PORT + place.ordinal() : 0;
+    private int port(Place place) {
+        return lb(place) ? ports.computeIfAbsent(place, any -> RefusingAddress.portForLater()) : 0;
     }
 
     /** Restarts the members of a place that were killed or have left. */
