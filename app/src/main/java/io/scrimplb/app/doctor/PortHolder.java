@@ -1,5 +1,6 @@
 package io.scrimplb.app.doctor;
 
+import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
@@ -52,8 +53,9 @@ final class PortHolder {
     private static Set<String> sockets(Path table, int port) {
         Set<String> found = new HashSet<>();
         String end = String.format(Locale.ROOT, ":%04X", port);
-        try {
-            for (String line : Files.readAllLines(table, StandardCharsets.US_ASCII)) {
+        // Line by line: the table has one for every connection of the host.
+        try (BufferedReader lines = Files.newBufferedReader(table, StandardCharsets.US_ASCII)) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] columns = line.strip().split(" +", -1);
                 if (columns.length > INODE && columns[LOCAL].endsWith(end) && columns[STATE].equals(LISTENING)) {
                     found.add("socket:[" + columns[INODE] + "]");

@@ -1,6 +1,8 @@
 package io.scrimplb.membership.transport;
 
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.NetworkInterface;
@@ -9,10 +11,12 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.HexFormat;
+import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
-import java.util.Optional;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -34,7 +38,9 @@ final class BlackHoleDetector {
     private static final int MAX_REPORTED = 1_000;
 
     private static final int SAFE_MTU = 1_280;
-    private static final List<Path> TABLES = List.of(Path.of("/proc/net/tcp"), Path.of("/proc/net/tcp6"));
+
+    /** Java's sockets are usually in the first one, even for IPv4. */
+    private static final List<Path> TABLES = List.of(Path.of("/proc/net/tcp6"), Path.of("/proc/net/tcp"));
 
     /**
      * Both ends of a connection that recently sent a big message.
@@ -61,13 +67,15 @@ final class BlackHoleDetector {
      * @param timeouts retransmission timeouts in a row
      */
     record SendQueue(long bytes, int timeouts) {
-        /** Columns of the table. */
-        private static final int LOCAL = 1;
+        /** Columns of the table, counted from 0 after the two addresses. */
+        private static final int QUEUES = 1;
 
-        private static final int REMOTE = 2;
-        private static final int QUEUES = 4;
-        private static final int TIMEOUTS = 6;
+        private static final int TIMEOUTS = 3;
         private static final int HEX = 16;
+        private static final HexFormat DIGITS = HexFormat.of().withUpperCase();
+
+        /** Prefix of an IPv4-mapped address (RFC 4291, 2.5.5.2), which Java's sockets have for IPv4. */
+        private static final String IPV4_MAPPED = "0000000000000000FFFF0000";
 
         /** The first retransmission timeout of Linux is at least this long. Each further one is twice as long. */
         private static final long FIRST_TIMEOUT_NANOS = 200_000_000;
@@ -81,19 +89,39 @@ final class BlackHoleDetector {
         }
 
         /**
-         * @param lines of {@code /proc/net/tcp}, {@code /proc/net/tcp6} or both
+         * The queues of those suspects that the table has. It has a line for every connection of the host, so strangers
+         * decide how long it is: no line is kept, and reading ends with the last suspect.
+         *
+         * @param lines of {@code /proc/net/tcp} or {@code /proc/net/tcp6}
          */
-        static Optional<SendQueue> find(Stream<String> lines, InetSocketAddress local, InetSocketAddress remote) {
-            String here = hex(local);
-            String there = hex(remote);
-            return lines.map(line -> line.strip().split("\\s+"))
-                    // Java's sockets show an IPv4 address as the end of an IPv6 address.
-                    .filter(fields ->
-                            fields.length > TIMEOUTS && fields[LOCAL].endsWith(here) && fields[REMOTE].endsWith(there))
-                    .map(fields -> new SendQueue(
-                            Long.parseLong(fields[QUEUES].substring(0, fields[QUEUES].indexOf(':')), HEX),
-                            Integer.parseInt(fields[TIMEOUTS], HEX)))
-                    .findFirst();
+        static Map<Suspect, SendQueue> find(Stream<String> lines, List<Suspect> suspects) {
+            Map<String, Suspect> byEnds = new HashMap<>();
+            for (Suspect suspect : suspects) {
+                String local = hex(suspect.local());
+                String remote = hex(suspect.remote());
+                byEnds.put(local + " " + remote, suspect);
+                byEnds.put(IPV4_MAPPED + local + " " + IPV4_MAPPED + remote, suspect);
+            }
+            Map<Suspect, SendQueue> queues = new HashMap<>();
+            Iterator<String> rest = lines.iterator();
+            while (queues.size() < suspects.size() && rest.hasNext()) {
+                String line = rest.next();
+                // "number: local remote columns"
+                int start = line.indexOf(": ") + 2;
+                int end = line.indexOf(' ', line.indexOf(' ', start) + 1);
+                Suspect suspect = end > start ? byEnds.get(line.substring(start, end)) : null;
+                if (suspect != null) {
+                    queues.put(suspect, parse(line.substring(end + 1)));
+                }
+            }
+            return queues;
+        }
+
+        private static SendQueue parse(String columns) {
+            String[] fields = columns.split(" ");
+            return new SendQueue(
+                    Long.parseLong(fields[QUEUES].substring(0, fields[QUEUES].indexOf(':')), HEX),
+                    Integer.parseInt(fields[TIMEOUTS], HEX));
         }
 
         /** An address as little-endian kernels print it: the bytes of each 32 bits in reverse order. */
@@ -102,11 +130,10 @@ final class BlackHoleDetector {
             StringBuilder text = new StringBuilder();
             for (int word = 0; word < bytes.length; word += Integer.BYTES) {
                 for (int i = Integer.BYTES - 1; i >= 0; i--) {
-                    text.append(String.format(Locale.ROOT, "%02X", bytes[word + i]));
+                    DIGITS.toHexDigits(text, bytes[word + i]);
                 }
             }
-            return text.append(String.format(Locale.ROOT, ":%04X", address.getPort()))
-                    .toString();
+            return text + ":" + DIGITS.toHexDigits((short) address.getPort());
         }
     }
 
@@ -122,10 +149,10 @@ final class BlackHoleDetector {
             // Reading the table takes long on a host with many connections.
             return messages;
         }
-        List<String> table = table();
+        Map<Suspect, SendQueue> queues = sendQueues(unreported);
         for (Suspect suspect : unreported) {
-            Optional<SendQueue> queue = SendQueue.find(table.stream(), suspect.local(), suspect.remote());
-            boolean stuck = queue.isPresent() && suspect.losesBigPackets(queue.get(), System.nanoTime());
+            SendQueue queue = queues.get(suspect);
+            boolean stuck = queue != null && suspect.losesBigPackets(queue, System.nanoTime());
             if (stuck
                     && reported.size() < MAX_REPORTED
                     && reported.add(suspect.remote().getAddress())) {
@@ -135,16 +162,19 @@ final class BlackHoleDetector {
         return messages;
     }
 
-    private static List<String> table() {
-        List<String> lines = new ArrayList<>();
+    private static Map<Suspect, SendQueue> sendQueues(List<Suspect> suspects) {
+        Map<Suspect, SendQueue> queues = new HashMap<>();
         for (Path table : TABLES) {
-            try {
-                lines.addAll(Files.readAllLines(table, StandardCharsets.US_ASCII));
-            } catch (IOException e) {
+            List<Suspect> missing = suspects.stream()
+                    .filter(suspect -> !queues.containsKey(suspect))
+                    .toList();
+            try (BufferedReader reader = Files.newBufferedReader(table, StandardCharsets.US_ASCII)) {
+                queues.putAll(SendQueue.find(reader.lines(), missing));
+            } catch (IOException | UncheckedIOException e) {
                 // Not Linux, or no IPv6.
             }
         }
-        return lines;
+        return queues;
     }
 
     private static String message(Suspect suspect) {

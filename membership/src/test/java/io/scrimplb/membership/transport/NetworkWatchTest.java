@@ -1,13 +1,20 @@
 package io.scrimplb.membership.transport;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.entry;
+import static org.assertj.core.api.Assertions.fail;
 
+import io.scrimplb.membership.transport.BlackHoleDetector.SendQueue;
+import io.scrimplb.membership.transport.BlackHoleDetector.Suspect;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
 /** Network faults that no connection reports. */
 class NetworkWatchTest {
@@ -21,18 +28,56 @@ class NetworkWatchTest {
     void sendQueueIsReadFromTheKernelsTable() {
         InetSocketAddress local = new InetSocketAddress("198.51.100.11", 0xD2AE);
         InetSocketAddress remote = new InetSocketAddress("198.51.100.1", 7000);
+        Suspect suspect = new Suspect(local, remote, 0, 0);
+        List<Suspect> bothWays = List.of(suspect, new Suspect(remote, local, 0, 0));
 
-        assertThat(BlackHoleDetector.SendQueue.find(Stream.of("  sl  local_address", STUCK), local, remote))
-                .contains(new BlackHoleDetector.SendQueue(20_000, 3));
-        assertThat(BlackHoleDetector.SendQueue.find(Stream.of(STUCK_AS_IPV6), local, remote))
-                .contains(new BlackHoleDetector.SendQueue(20_000, 3));
-        assertThat(BlackHoleDetector.SendQueue.find(Stream.of(STUCK), remote, local))
+        assertThat(SendQueue.find(Stream.of("  sl  local_address rem_address   st", "", STUCK), bothWays))
+                .containsOnly(entry(suspect, new SendQueue(20_000, 3)));
+        assertThat(SendQueue.find(Stream.of(STUCK_AS_IPV6), bothWays))
+                .containsOnly(entry(suspect, new SendQueue(20_000, 3)));
+    }
+
+    @Test
+    void sendQueueOfAnIpv6ConnectionIsRead() {
+        Suspect suspect = new Suspect(
+                new InetSocketAddress("2001:db8::b", 0xD2AE), new InetSocketAddress("2001:db8::1", 7000), 0, 0);
+        String line = "12345: B80D012000000000000000000B000000:D2AE B80D0120000000000000000001000000:1B58"
+                + " 01 00004E20:00000000 01:0000009E 0000000A     0        0 2083 1";
+
+        assertThat(SendQueue.find(Stream.of(line), List.of(suspect)))
+                .containsOnly(entry(suspect, new SendQueue(20_000, 10)));
+    }
+
+    @Test
+    @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    void manyMembersAreFoundInOnePassThroughTheTableOfABusyHost() {
+        InetSocketAddress remote = new InetSocketAddress("198.51.100.1", 7000);
+        List<Suspect> members = IntStream.range(0x1000, 0x1000 + 500)
+                .mapToObj(port -> new Suspect(new InetSocketAddress("198.51.100.11", port), remote, 0, 0))
+                .toList();
+        Stream<String> clients =
+                Stream.generate(() -> STUCK.replace("1B58", "01BB")).limit(200_000);
+        Stream<String> ours = members.stream()
+                .map(member ->
+                        STUCK.replace("D2AE", "%04X".formatted(member.local().getPort())));
+
+        assertThat(SendQueue.find(Stream.concat(clients, ours), members)).containsOnlyKeys(members);
+    }
+
+    @Test
+    void theTableIsNotReadBeyondTheLastSuspect() {
+        Suspect suspect = new Suspect(
+                new InetSocketAddress("198.51.100.11", 0xD2AE), new InetSocketAddress("198.51.100.1", 7000), 0, 0);
+        Stream<String> table = Stream.concat(Stream.of(STUCK), Stream.generate(() -> fail("read too far")));
+
+        assertThat(SendQueue.find(table, List.of(suspect))).containsOnlyKeys(suspect);
+        assertThat(SendQueue.find(Stream.generate(() -> fail("read for nobody")), List.of()))
                 .isEmpty();
     }
 
     @Test
     void bigPacketsAreLostIfTheOtherSideSpeaksWhileTheyAreSentAgain() {
-        BlackHoleDetector.SendQueue stuck = new BlackHoleDetector.SendQueue(20_000, 3);
+        SendQueue stuck = new SendQueue(20_000, 3);
 
         assertThat(suspect(0, 500).losesBigPackets(stuck, 2_000 * MILLI))
                 .as("sent once")
@@ -40,7 +85,7 @@ class NetworkWatchTest {
         assertThat(suspect(1_900, 1_800).losesBigPackets(stuck, 2_000 * MILLI))
                 .as("just sent again")
                 .isTrue();
-        assertThat(suspect(1_900, 1_800).losesBigPackets(new BlackHoleDetector.SendQueue(20_000, 2), 2_000 * MILLI))
+        assertThat(suspect(1_900, 1_800).losesBigPackets(new SendQueue(20_000, 2), 2_000 * MILLI))
                 .as("too early to say")
                 .isFalse();
     }
@@ -48,7 +93,7 @@ class NetworkWatchTest {
     @Test
     void aHostThatHasGoneIsNoBlackHole() {
         for (int timeouts = 3; timeouts < 16; timeouts++) {
-            BlackHoleDetector.SendQueue stuck = new BlackHoleDetector.SendQueue(20_000, timeouts);
+            SendQueue stuck = new SendQueue(20_000, timeouts);
             long now = 200 * MILLI * ((1L << timeouts) - 1);
 
             assertThat(suspect(1, 0).losesBigPackets(stuck, now))
@@ -57,9 +102,9 @@ class NetworkWatchTest {
         }
     }
 
-    private static BlackHoleDetector.Suspect suspect(long bigMillis, long readMillis) {
+    private static Suspect suspect(long bigMillis, long readMillis) {
         InetSocketAddress any = new InetSocketAddress("198.51.100.1", 7000);
-        return new BlackHoleDetector.Suspect(any, any, bigMillis * MILLI, readMillis * MILLI);
+        return new Suspect(any, any, bigMillis * MILLI, readMillis * MILLI);
     }
 
     @Test
