@@ -30,6 +30,7 @@ abstract class AttackTest extends ClusterTest {
     Node lb2;
     Node web1;
     Node web2;
+    private Node coordinator;
     private boolean secured;
     private int joined;
     private long revision = 1;
@@ -53,8 +54,9 @@ abstract class AttackTest extends ClusterTest {
         fromNowOn();
     }
 
-    /** Ignores earlier views. */
+    /** Ignores earlier views. If the cluster was split in them, either load balancer may be the coordinator now. */
     void fromNowOn() {
+        coordinator = lb1.membership().view().members().get(0).id().equals(lb2.id()) ? lb2 : lb1;
         marks.clear();
         for (Node node : List.of(lb1, lb2, web1, web2)) {
             marks.put(node, node.told().views.size());
@@ -126,7 +128,7 @@ abstract class AttackTest extends ClusterTest {
                         .as("never lost")
                         .allMatch(view -> view.member(other.id()).isPresent());
             }
-            assertThat(node.membership().view().members().get(0).id()).isEqualTo(lb1.id());
+            assertThat(node.membership().view().members().get(0).id()).isEqualTo(coordinator.id());
         }
     }
 }
