@@ -2,16 +2,14 @@ package io.scrimplb.proxy.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.util.ResourceLeakDetector;
 import io.netty.util.ResourceLeakDetectorFactory;
 import io.netty.util.ResourceLeakTracker;
 import java.lang.ref.WeakReference;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -21,16 +19,11 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * class, which is before Netty creates its leak detectors.
  */
 public final class LeakGuard implements AfterAllCallback {
-    /** A collected buffer is reported when another one is tracked. A few rounds give the reference queue time to fill. */
-    private static final int ROUNDS = 3;
-
     /**
      * Netty 4.2.18 caches the key of an OpenSSL context, and sometimes does not release its own reference together with the
      * context. There is one for each context, not for each connection, and our code does not use it.
      */
     private static final String CACHED_BY_NETTY = "DefaultOpenSslKeyMaterial";
-
-    private static final List<String> LEAKS = new CopyOnWriteArrayList<>();
 
     /** What is tracked and not released yet. Only these can be leaks. */
     private static final Set<Unreleased<?>> UNRELEASED = ConcurrentHashMap.newKeySet();
@@ -49,30 +42,39 @@ public final class LeakGuard implements AfterAllCallback {
                 .isEmpty();
     }
 
-    /** Returns the leaks since the last call. */
+    /**
+     * Returns the leaks since the last call. It does not wait for Netty's report, which needs another thread of the JVM to run
+     * first: the collection itself clears the weak reference of what nobody can release any more.
+     */
     public static List<String> collect() {
         // Most classes release everything, and a full collection takes longer than many of them.
-        for (int round = 0; round < ROUNDS && !UNRELEASED.isEmpty(); round++) {
+        if (!UNRELEASED.isEmpty()) {
             System.gc();
-            ByteBuf probe = UnpooledByteBufAllocator.DEFAULT.directBuffer(1);
-            probe.release();
         }
-        UNRELEASED.removeIf(one -> one.refersTo(null) || one.isConstant());
-        List<String> found = List.copyOf(LEAKS);
-        LEAKS.removeAll(found);
-        return found;
+        List<String> leaks = new ArrayList<>();
+        for (Unreleased<?> one : UNRELEASED) {
+            // Another thread may have released it since the loop took it.
+            if (one.refersTo(null) && UNRELEASED.remove(one)) {
+                leaks.add(one.type + one.tracker);
+            } else if (one.isConstant()) {
+                UNRELEASED.remove(one);
+            }
+        }
+        return leaks.stream().distinct().toList();
     }
 
     /** Netty's tracker of one resource, which is in {@link #UNRELEASED} until the resource is released. */
     private static final class Unreleased<T> extends WeakReference<T> implements ResourceLeakTracker<T> {
+        private final String type;
         private final ResourceLeakTracker<T> tracker;
 
-        private Unreleased(T resource, ResourceLeakTracker<T> tracker) {
+        private Unreleased(String type, T resource, ResourceLeakTracker<T> tracker) {
             super(resource);
+            this.type = type;
             this.tracker = tracker;
         }
 
-        /** Such as Netty's HTTP/2 preface, which stays for ever. Netty still tracks it, but it is no reason for a collection. */
+        /** Such as Netty's HTTP/2 preface, which stays for ever. It is no reason for a collection. */
         private boolean isConstant() {
             return tracker.toString().contains(".<clinit>(");
         }
@@ -114,11 +116,11 @@ public final class LeakGuard implements AfterAllCallback {
     }
 
     private static final class RecordingDetector<T> extends ResourceLeakDetector<T> {
-        private final boolean ignored;
+        private final String type;
 
         private RecordingDetector(Class<T> resource, int samplingInterval) {
             super(resource, samplingInterval);
-            ignored = resource.getSimpleName().equals(CACHED_BY_NETTY);
+            type = resource.getSimpleName();
         }
 
         @Override
@@ -132,29 +134,18 @@ public final class LeakGuard implements AfterAllCallback {
         }
 
         private @Nullable ResourceLeakTracker<T> noted(T resource, @Nullable ResourceLeakTracker<T> tracker) {
-            if (tracker == null || ignored) {
+            if (tracker == null || type.equals(CACHED_BY_NETTY)) {
                 return tracker;
             }
-            Unreleased<T> unreleased = new Unreleased<>(resource, tracker);
+            Unreleased<T> unreleased = new Unreleased<>(type, resource, tracker);
             UNRELEASED.add(unreleased);
             return unreleased;
         }
 
+        /** A report of Netty would erase the trace that {@link #collect} needs. */
         @Override
         protected boolean needReport() {
-            return true;
-        }
-
-        @Override
-        protected void reportTracedLeak(String resourceType, String records) {
-            if (!resourceType.equals(CACHED_BY_NETTY)) {
-                LEAKS.add(resourceType + records);
-            }
-        }
-
-        @Override
-        protected void reportUntracedLeak(String resourceType) {
-            LEAKS.add(resourceType + " (no trace; run with leak detection paranoid)");
+            return false;
         }
     }
 }

@@ -1,15 +1,11 @@
 package io.scrimplb.proxy.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.netty.util.ResourceLeakDetector;
 import io.netty.util.ResourceLeakDetectorFactory;
-import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** The leak guard must find leaks. */
@@ -26,16 +22,30 @@ class LeakGuardTest {
 
     @Test
     void findsABufferThatNobodyReleased() {
-        List<String> found = new ArrayList<>();
+        PooledByteBufAllocator.DEFAULT.directBuffer(64);
 
-        await().pollInterval(Duration.ofMillis(20)).untilAsserted(() -> {
-            PooledByteBufAllocator.DEFAULT.directBuffer(64);
-            found.addAll(LeakGuard.collect());
-            assertThat(found).isNotEmpty();
-        });
-        // The last leaks of this loop may be found only now. They must not fail this class.
-        await().pollInterval(Duration.ofMillis(20))
-                .until(() -> LeakGuard.collect().isEmpty());
-        assertThat(found).allMatch(leak -> leak.contains("findsABufferThatNobodyReleased"));
+        assertThat(LeakGuard.collect()).singleElement().asString().contains("findsABufferThatNobodyReleased");
+        assertThat(LeakGuard.collect()).as("the same leak again").isEmpty();
+    }
+
+    @Test
+    void aLeakKeepsItsTraceIfItWasCollectedEarlier() {
+        PooledByteBufAllocator.DEFAULT.directBuffer(64);
+        for (int i = 0; i < 2; i++) {
+            System.gc();
+            // Netty looks for collected buffers whenever it tracks a new one.
+            PooledByteBufAllocator.DEFAULT.directBuffer(64).release();
+        }
+
+        assertThat(LeakGuard.collect()).singleElement().asString().contains("aLeakKeepsItsTrace");
+    }
+
+    @Test
+    void aBufferThatIsStillInUseIsNoLeak() {
+        ByteBuf used = PooledByteBufAllocator.DEFAULT.directBuffer(64);
+
+        assertThat(LeakGuard.collect()).isEmpty();
+        used.release();
+        assertThat(LeakGuard.collect()).isEmpty();
     }
 }
