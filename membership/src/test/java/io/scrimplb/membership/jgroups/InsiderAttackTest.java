@@ -262,8 +262,10 @@ class InsiderAttackTest extends AttackTest {
                     }
                     return lb1.membership().stats().unsentMessages() > unsent + 100;
                 });
-        // On a busy machine, the flood may delay heartbeats for too long.
-        awaitMembers(5, lb1, lb2, web1, web2);
+        // On a busy machine, the flood may delay heartbeats for too long. A split follows within 4 s.
+        await().atMost(SOON)
+                .during(Duration.ofSeconds(4))
+                .until(() -> List.of(lb1, lb2, web1, web2).stream().allMatch(node -> node.members() == 5));
         fromNowOn();
         clusterCarriesOn("one that never reads");
     }

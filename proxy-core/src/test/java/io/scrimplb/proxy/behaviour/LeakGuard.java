@@ -48,7 +48,7 @@ public final class LeakGuard implements AfterAllCallback {
      */
     public static List<String> collect() {
         // Most classes release everything, and a full collection takes longer than many of them.
-        if (!UNRELEASED.isEmpty()) {
+        if (!UNRELEASED.stream().allMatch(Unreleased::isConstant)) {
             System.gc();
         }
         List<String> leaks = new ArrayList<>();
@@ -56,8 +56,6 @@ public final class LeakGuard implements AfterAllCallback {
             // Another thread may have released it since the loop took it.
             if (one.refersTo(null) && UNRELEASED.remove(one)) {
                 leaks.add(one.type + one.tracker);
-            } else if (one.isConstant()) {
-                UNRELEASED.remove(one);
             }
         }
         return leaks.stream().distinct().toList();
