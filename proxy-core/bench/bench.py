@@ -20,7 +20,7 @@ from failure import Failure
 from load import Figures, Load
 from peers import Peer, Site
 from process import Process
-from procfs import Cpu, compiling, resident_kib, steal
+from procfs import Cpu, resident_kib, steal, worked, working
 from scenarios import Scenario
 
 # Share of a CPU that others may take before a run counts as disturbed.
@@ -78,10 +78,6 @@ class Running:
     def port(self, scenario: Scenario) -> int:
         site = self.site
         return {"http": site.http_port, "https": site.https_port, "tcp": site.tcp_port}[scenario.protocol]
-
-    def work_seconds(self) -> float:
-        """CPU seconds since its start, without those of its JIT compiler."""
-        return sum(Cpu().session(self.process.pid)) - compiling(self.process.pid)
 
 
 class Bench:
@@ -157,10 +153,11 @@ class Bench:
         """Load until the peer is what it will be in an hour: compiled, its pools full."""
         seconds = self.plan.warmup_seconds(running.peer, first)
         deadline = time.monotonic() + _WARM_UP_PATIENCE * seconds
-        start = running.work_seconds()
+        pid = running.process.pid
+        start = working(pid)
         # Only CPU time that went into requests counts. On a busy machine that is a small part of the time that passes,
         # and half of it goes to the JIT compiler.
-        while (left := seconds + start - running.work_seconds()) > 0 and time.monotonic() < deadline:
+        while (left := seconds - worked(start, working(pid))) > 0 and time.monotonic() < deadline:
             self.load.saturate(scenario, running.port(scenario), min(math.ceil(left), _WARM_UP_SLICE))
 
     def _measure_at_half(self, scenario: Scenario, running: list[Running], say) -> None:
@@ -196,7 +193,7 @@ class Bench:
 
     def _attempt(self, scenario: Scenario, running: Running, rate: float | None, seed: int) -> dict:
         port, seconds, proxy, cpus = running.port(scenario), self.plan.seconds, running.process, self.plan.cpus
-        start, stolen, compiled, before = time.monotonic(), steal(cpus.both), compiling(proxy.pid), Cpu()
+        start, stolen, threads, before = time.monotonic(), steal(cpus.both), working(proxy.pid), Cpu()
         resident: list[int] = []
         midway = lambda: resident.append(resident_kib(proxy.pid))  # noqa: E731
         if rate:
@@ -209,7 +206,7 @@ class Bench:
         ours = {proxy.pid, self.origin.pid, load_session}
         run = _figures(figures, before, after, proxy.pid, elapsed)
         softirq_seconds = after.ksoftirqd(cpus.proxy) - before.ksoftirqd(cpus.proxy)
-        run["compile_us"] = (compiling(proxy.pid) - compiled) / max(figures.requests, 1) * 1e6
+        run["work_us"] = worked(threads, working(proxy.pid)) / max(figures.requests, 1) * 1e6
         run["ksoftirqd_us"] = softirq_seconds / max(figures.requests, 1) * 1e6
         run["others"] = before.others(after, cpus.both, ours) / elapsed
         run["stolen"] = (steal(cpus.both) - stolen) / elapsed

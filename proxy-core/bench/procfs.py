@@ -86,19 +86,34 @@ def pss_kib(leader: int) -> int:
     return kib
 
 
-def compiling(leader: int) -> float:
-    """Seconds that the JIT compilers of a session's JVMs have used. 0 for other programs."""
-    seconds = 0.0
+def _threads(pid: int) -> list[str]:
+    try:
+        return os.listdir(f"/proc/{pid}/task")
+    except OSError:
+        return []  # it ended meanwhile
+
+
+def working(leader: int) -> dict[int, float]:
+    """CPU seconds of each thread of a session that is no JIT compiler.
+
+    The whole less the compilers would not do: they run on between the two readings, and may use far more than the rest.
+    """
+    seconds = {}
     for pid, process in Cpu().processes.items():
         if process[0] == leader:
-            for thread in os.listdir(f"/proc/{pid}/task"):
+            for thread in _threads(pid):
                 try:
                     name, fields = _fields(f"/proc/{pid}/task/{thread}/stat")
                 except OSError:
                     continue  # it ended meanwhile
-                if re.match(r"C[12] Compiler", name):
-                    seconds += sum(fields[11:13]) / _TICKS
+                if not re.match(r"C[12] Compiler", name):
+                    seconds[int(thread)] = sum(fields[11:13]) / _TICKS
     return seconds
+
+
+def worked(before: dict[int, float], after: dict[int, float]) -> float:
+    """CPU seconds between two results of `working`. A thread that has ended meanwhile counts nothing."""
+    return sum(seconds - before.get(thread, 0.0) for thread, seconds in after.items())
 
 
 def busiest_thread(leader: int) -> int:

@@ -91,7 +91,8 @@ class Summary:
         figures: dict = {figure: self.median(scenario, peer, figure) for figure in _SATURATED}
         # A compilation costs the same however many requests come meanwhile, and a busy machine lets few of them come.
         # Whatever else disturbs a round only adds to its cost, so the least is what the proxy can do.
-        figures["cpu_us_least"] = min(run["cpu_us"] - run["compile_us"] for run in self.runs(scenario, peer).values())
+        # Files of earlier versions have only the whole.
+        figures["cpu_us_least"] = min(run.get("work_us", run["cpu_us"]) for run in self.runs(scenario, peer).values())
         figures["resident_kib"] = self.median(scenario, peer, "resident_kib")
         figures["errors"] = self.errors(scenario, peer)
         figures["half_p99"] = self.median(scenario, peer, "p99", half=True)

@@ -1,11 +1,15 @@
 """How figures are made from what was seen: `python3 -m unittest`. The build's smoke tries the measuring itself."""
 
+import os
+import threading
+import time
 import unittest
 
 import syscalls
 import tools
 from failure import Missing
 from load import h2load_figures
+from procfs import worked, working
 from report import report
 from scenarios import BY_NAME
 from summary import Summary
@@ -13,7 +17,7 @@ from summary import Summary
 
 def run(peer: str, round_: int, cpu_us: float, disturbed: bool = False, rate: float | None = None, p99: int = 1000):
     figures = {"scenario": "small", "peer": peer, "round": round_, "rate": rate, "disturbed": disturbed}
-    figures |= {"cpu_us": cpu_us, "user_us": 1.0, "system_us": cpu_us - 1, "compile_us": 0.0, "ksoftirqd_us": 0.0}
+    figures |= {"cpu_us": cpu_us, "user_us": 1.0, "system_us": cpu_us - 1, "work_us": cpu_us, "ksoftirqd_us": 0.0}
     figures |= {"busy": 0.9, "rps": 1e6 / cpu_us, "mbps": 1.0, "p50": 100, "p99": p99, "p999": 9000}
     return figures | {"errors": 0, "resident_kib": 10240}
 
@@ -65,7 +69,7 @@ class Ratios(unittest.TestCase):
         self.assertAlmostEqual(ratio.median, 0.8)
 
     def test_of_the_least_cost_leave_out_what_the_compiler_took(self):
-        compiling, calm = run("scrimp", 1, 30) | {"compile_us": 22.0}, run("scrimp", 2, 9)
+        compiling, calm = run("scrimp", 1, 30) | {"work_us": 8.0}, run("scrimp", 2, 9)
         figures = Summary([document(run("nginx", 1, 10), compiling, calm)]).document()["small"]["scrimp"]
         self.assertAlmostEqual(figures["cpu_us_least"], 8)
         self.assertAlmostEqual(figures["cpu_us"], 19.5)
@@ -115,6 +119,30 @@ class Strace(unittest.TestCase):
 100.00    0.022345           3      6000       500 total
 """
         self.assertEqual(syscalls._parse(table), {"sendto": 4000, "recvfrom": 2000})
+
+
+class Work(unittest.TestCase):
+    def test_a_thread_that_ends_takes_nothing_away_and_a_new_one_counts_whole(self):
+        self.assertEqual(worked({1: 5.0, 2: 9.0}, {1: 5.5, 3: 0.25}), 0.75)
+
+    @unittest.skipUnless(os.path.isdir("/proc/self/task"), "needs Linux")
+    def test_threads_count_unless_they_compile(self):
+        seen = {}
+
+        def look(name: str) -> None:
+            thread = threading.get_native_id()
+            with open(f"/proc/self/task/{thread}/comm", "w", encoding="ascii") as file:
+                file.write(name)
+            while time.thread_time() < 0.05:
+                pass
+            seen[name] = working(os.getsid(0)).get(thread, 0)
+
+        for name in ("C2 CompilerThre", "scrimp-loop"):
+            thread = threading.Thread(target=look, args=(name,))
+            thread.start()
+            thread.join()
+        self.assertEqual(seen["C2 CompilerThre"], 0)
+        self.assertGreater(seen["scrimp-loop"], 0)
 
 
 class Tools(unittest.TestCase):
