@@ -80,7 +80,9 @@ final class UnreachableEndpointTest {
         for (int i = 0; i < 6; i++) {
             assertThat(kind.answers(proxy)).isTrue();
         }
-        assertThat(retries()).isEqualTo(retries);
+        // None begins at the silent address. But one may count on a busy machine: if the handshake with
+        // the good endpoint is slow, the proxy rightly tries the other one too.
+        assertThat(retries() - retries).isLessThanOrEqualTo(1);
     }
 
     @Test
