@@ -91,7 +91,7 @@ class Summary:
         figures: dict = {figure: self.median(scenario, peer, figure) for figure in _SATURATED}
         # A compilation costs the same however many requests come meanwhile, and a busy machine lets few of them come.
         # Whatever else disturbs a round only adds to its cost, so the least is what the proxy can do.
-        # Files of earlier versions have only the whole.
+        # Files of earlier versions lack work_us. For them the compiler's time counts too.
         figures["cpu_us_least"] = min(run.get("work_us", run["cpu_us"]) for run in self.runs(scenario, peer).values())
         figures["resident_kib"] = self.median(scenario, peer, "resident_kib")
         figures["errors"] = self.errors(scenario, peer)

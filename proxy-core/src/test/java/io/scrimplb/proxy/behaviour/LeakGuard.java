@@ -43,8 +43,8 @@ public final class LeakGuard implements AfterAllCallback {
     }
 
     /**
-     * Returns the leaks since the last call. It does not wait for Netty's report, which needs another thread of the JVM to run
-     * first: the collection itself clears the weak reference of what nobody can release any more.
+     * Returns the leaks since the last call. A collection clears the weak reference of a leaked buffer at once. Netty's
+     * own report needs another thread, so it may come much later.
      */
     public static List<String> collect() {
         // Most classes release everything, and a full collection takes longer than many of them.
