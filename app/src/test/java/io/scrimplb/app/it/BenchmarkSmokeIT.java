@@ -100,14 +100,16 @@ class BenchmarkSmokeIT {
         return new ObjectMapper().readTree(results.toFile()).path("summary");
     }
 
-    private Scrimp start(String... arguments) {
-        List<String> command = new ArrayList<>(List.of("python3"));
+    /**
+     * In a session of its own, to which Linux gives as much CPU as to the rest of the build (autogroup). With less, the proxy
+     * would not get warm in time.
+     */
+    private Scrimp start(String... arguments) throws IOException {
+        List<String> command = new ArrayList<>(List.of(
+                Rig.find("setsid", "util-linux").toString(),
+                Rig.find("python3", "python3").toString()));
         command.addAll(List.of(arguments));
-        try {
-            return rig.closing(new Scrimp("the benchmark", new ProcessBuilder(command).start()));
-        } catch (IOException e) {
-            return skip("python3 is missing: apt-get install python3");
-        }
+        return rig.closing(new Scrimp("the benchmark", new ProcessBuilder(command).start()));
     }
 
     /** Where a tool is missing; a build that counts has all of them. */
