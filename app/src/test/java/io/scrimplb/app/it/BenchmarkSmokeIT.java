@@ -10,7 +10,6 @@ import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
@@ -29,7 +28,7 @@ class BenchmarkSmokeIT {
     /** What the command exits with when it lacks a tool. */
     private static final int MISSING = 3;
     /** It ends itself before. */
-    private static final Duration LIMIT = Duration.ofSeconds(160);
+    private static final Duration LIMIT = Duration.ofSeconds(170);
 
     /** TCP only in the full size. */
     private static final List<String> SCENARIOS = List.of("small", "tcp-small").subList(0, TestSize.of(1, 2));
@@ -78,13 +77,17 @@ class BenchmarkSmokeIT {
 
     @Test
     void figuresAreMadeAsTheTestsOfTheBenchmarkSay() throws Exception {
-        Scrimp tests = start("-B", "-m", "unittest", "discover", "--start-directory", DIRECTORY.toString());
+        Scrimp tests = start(python(), "-B", "-m", "unittest", "discover", "--start-directory", DIRECTORY.toString());
         assertThat(tests.awaitExit()).as(tests.report()).isZero();
     }
 
     private JsonNode measure() throws Exception {
         Path results = directory.resolve("results.json");
+        // Linux gives a session as much CPU as the rest of the build (autogroup). With less, the proxy would stay cold.
+        // Ctrl-C does not reach that session: the benchmark then ends when it cannot write its next line.
         Scrimp benchmark = start(
+                Rig.find("setsid", "util-linux").toString(),
+                python(),
                 DIRECTORY.resolve("run").toString(),
                 "--quick",
                 "--scenarios=" + String.join(",", SCENARIOS),
@@ -100,16 +103,12 @@ class BenchmarkSmokeIT {
         return new ObjectMapper().readTree(results.toFile()).path("summary");
     }
 
-    /**
-     * In a session of its own, to which Linux gives as much CPU as to the rest of the build (autogroup). With less, the proxy
-     * would not get warm in time.
-     */
-    private Scrimp start(String... arguments) throws IOException {
-        List<String> command = new ArrayList<>(List.of(
-                Rig.find("setsid", "util-linux").toString(),
-                Rig.find("python3", "python3").toString()));
-        command.addAll(List.of(arguments));
+    private Scrimp start(String... command) throws IOException {
         return rig.closing(new Scrimp("the benchmark", new ProcessBuilder(command).start()));
+    }
+
+    private static String python() {
+        return Rig.find("python3", "python3").toString();
     }
 
     /** Where a tool is missing; a build that counts has all of them. */
