@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Orders from a real authority, without the proxy. */
-@Timeout(120)
+@Timeout(600)
 class PebbleOrdersIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String HOST = "shop.example.test";

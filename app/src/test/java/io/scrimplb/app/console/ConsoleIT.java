@@ -18,7 +18,7 @@ import org.openqa.selenium.Keys;
  * The console in a real browser. All tests share it and one cluster, because both are expensive; the first tests need
  * a cluster without applications.
  */
-@Timeout(120)
+@Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=document.title='owned'>";

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
  * with all its faults on: slow to look, one nonce in twenty refused. Its certificates live for a minute, so that a renewal is
  * due within the test.
  */
-@Timeout(240)
+@Timeout(Rig.TEST_SECONDS)
 class AcmeIT {
     private static final String HOST = "shop.test";
     private static final Duration VALIDITY = Duration.ofSeconds(50);
@@ -69,7 +69,6 @@ class AcmeIT {
         long start = System.nanoTime();
         Waiting.until(
                 "both serve one certificate",
-                Duration.ofSeconds(60),
                 () -> trusted("lb1") && trusted("lb2") && serial("lb1").equals(serial("lb2")));
         assertThat(serial("lb1")).isNotEmpty();
         Figures.tell("from an announced domain to a trusted certificate on two load balancers", Figures.since(start));
@@ -79,9 +78,7 @@ class AcmeIT {
         first.kill();
         long killed = System.nanoTime();
         Waiting.until(
-                "the other one renews",
-                Duration.ofSeconds(90),
-                () -> trusted("lb2") && !serial("lb2").equals(before));
+                "the other one renews", () -> trusted("lb2") && !serial("lb2").equals(before));
         Figures.tell("from the death of the one that orders to a renewed certificate", Figures.since(killed));
         second.awaitLog("this load balancer orders certificates");
 

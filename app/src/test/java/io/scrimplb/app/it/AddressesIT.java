@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts that get their address late or another one, and a path on which not every packet arrives. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class AddressesIT {
     private static final int LISTEN = 8080;
     private static final String NEW_ADDRESS = Fabric.PUBLIC + "77";

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whoever may write an application's file may deploy an application, and see nothing else that the agent can read. */
-@Timeout(60)
+@Timeout(Rig.TEST_SECONDS)
 class ApplicationFilesIT {
     private static final String SECRET = "s3cret-of-the-agent";
 

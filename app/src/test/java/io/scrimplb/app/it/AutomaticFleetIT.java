@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * All parts together, each on a host of its own: two name servers behind a virtual IP, three load balancers with orchestrators, PostgreSQL,
  * Prometheus and a client. The backends share a host.
  */
-@Timeout(600)
+@Timeout(Rig.TEST_SECONDS)
 class AutomaticFleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ZONE = "lb.example.com";

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The benchmark in its quick mode against nginx. A machine that builds is no place to measure, so this finds only what
  * is absurd: twice nginx's work, or half of its speed.
  */
-@Timeout(180)
+@Timeout(Rig.TEST_SECONDS)
 class BenchmarkSmokeIT {
     private static final Path DIRECTORY =
             Path.of("..", "proxy-core", "bench").toAbsolutePath().normalize();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bodies far bigger than the memory of the load balancer: they pass, and they wait where they must. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class BigBodiesIT {
     private static final long MEGABYTE = 1L << 20;
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers and four backends on four hosts, each a network namespace, and a real cut between them. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class ClusterIT {
     private static final Duration AGREED = Duration.ofSeconds(10);
     private static final int LISTEN = 8080;

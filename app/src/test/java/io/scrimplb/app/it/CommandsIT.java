@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for operators, on a fleet with faults that operators know. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class CommandsIT {
     /** Runs a command in a terminal, presses q once it shows a table, and tells whether the terminal is as before. */
     private static final String IN_A_TERMINAL = """

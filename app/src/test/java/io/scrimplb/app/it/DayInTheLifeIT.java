@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Planned changes on three hosts during steady traffic: none of them fails a request. Two hosts have a load balancer, two have
  * applications. Clients come from a fourth one.
  */
-@Timeout(180)
+@Timeout(Rig.TEST_SECONDS)
 class DayInTheLifeIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> BALANCERS = List.of("one", "two");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Load balancers in this process, with dig, dnsperf and Knot. */
-@Timeout(180)
+@Timeout(Rig.TEST_SECONDS)
 class DnsIT {
     private static final String ZONE = "lb.example.com";
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

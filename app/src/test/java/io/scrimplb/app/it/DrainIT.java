@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How a load balancer ends, and what it tells about itself while it runs. */
-@Timeout(90)
+@Timeout(Rig.TEST_SECONDS)
 class DrainIT {
     private static final Duration DRAIN = Duration.ofSeconds(30);
     private static final List<String> ACCESS_LOG_FIELDS = List.of(

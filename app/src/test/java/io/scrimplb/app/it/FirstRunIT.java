@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The two commands of the first page, on two hosts, with no file anywhere. */
-@Timeout(90)
+@Timeout(Rig.TEST_SECONDS)
 class FirstRunIT {
     @RegisterExtension
     final Rig rig = new Rig();

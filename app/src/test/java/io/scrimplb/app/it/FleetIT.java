@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers on one host. Only one of them can open the applications' port, and the other one is asked. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class FleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A heap that is full: a load balancer gives things up and serves on, or it ends; it never lives on without serving. */
-@Timeout(180)
+@Timeout(Rig.TEST_SECONDS)
 class FullHeapIT {
     /** More than fit into the heap of the load balancer. */
     private static final int MANY = 12_000;

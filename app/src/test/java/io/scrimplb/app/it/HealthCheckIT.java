@@ -20,7 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers that divide the health checks, on one host. Only one of them can open the applications' port. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class HealthCheckIT {
     /** So many that each load balancer has some of them to check. */
     private static final int APPLICATIONS = 10;

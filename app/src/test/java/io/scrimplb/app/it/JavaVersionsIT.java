@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Other Java versions that happen to be on the machine run the same jar without a word of warning. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class JavaVersionsIT {
     private static final Path INSTALLED = Path.of("/usr/lib/jvm");
     private static final Pattern URL = Pattern.compile("http://127\\.0\\.0\\.1:(\\d+)/");

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the holder of a join token cannot do: a load balancer, a backend with the secret and one with a token, a host each. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class JoinTokenIT {
     private static final int LISTEN = 8080;
 

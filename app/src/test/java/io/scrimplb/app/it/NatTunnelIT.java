@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Backends that load balancers cannot reach. For a longer run: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
  */
-@Timeout(600)
+@Timeout(Rig.TEST_SECONDS)
 class NatTunnelIT {
     private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", TestSize.of(10, 40)) * 1_000_000;
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operator takes endpoints out of service, closes an application and changes its settings, all by the API of one load balancer. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class OperatorIT {
     @RegisterExtension
     final Rig rig = new Rig();

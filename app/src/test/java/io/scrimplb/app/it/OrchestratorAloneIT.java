@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scrimp orchestrator} beside a load balancer that has no orchestrator, and a bad certificate. */
-@Timeout(300)
+@Timeout(Rig.TEST_SECONDS)
 class OrchestratorAloneIT {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An orchestrator scales the backends of an application, in a cluster with a secret and without a database. */
-@Timeout(300)
+@Timeout(Rig.TEST_SECONDS)
 class OrchestratorIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three orchestrators without a database, each on a host of its own. The machine that they order never comes. */
-@Timeout(400)
+@Timeout(Rig.TEST_SECONDS)
 class OrchestratorPartitionIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> HOSTS = List.of("lb1", "lb2", "lb3");

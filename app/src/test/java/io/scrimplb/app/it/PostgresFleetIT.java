@@ -27,10 +27,9 @@ import org.junit.jupiter.api.io.TempDir;
  * Three load balancers move to PostgreSQL, live through its failures, and move back. With {@code -Dscrimp.test.real-times=true} they
  * have the default time limits and get 1,000 changes at once, which takes some minutes.
  */
-@Timeout(600)
+@Timeout(Rig.TEST_SECONDS)
 class PostgresFleetIT {
     private static final boolean REAL_TIMES = Boolean.getBoolean("scrimp.test.real-times");
-    private static final Duration PATIENCE = Duration.ofSeconds(REAL_TIMES ? 120 : 60);
     private static final int CHANGES = REAL_TIMES ? 1_000 : TestSize.of(45, 150);
     private static final String BLOG = "applications/blog";
 
@@ -292,7 +291,8 @@ class PostgresFleetIT {
         DatabaseBalancer first = all.get(0);
         ways("push", "push", "push");
         JsonNode documents = first.get("config").path("documents");
-        JsonNode history = Awaitility.await().atMost(PATIENCE).until(() -> history(first), read -> read.size() > 2);
+        JsonNode history =
+                Awaitility.await().atMost(Scrimp.PATIENCE).until(() -> history(first), read -> read.size() > 2);
         assertThat(first.storeCommand("move --to embedded").awaitExit()).isZero();
         for (DatabaseBalancer balancer : all) {
             assertThat(balancer.process().report()).doesNotContain(PostgresServer.PASSWORD);
@@ -339,7 +339,6 @@ class PostgresFleetIT {
     private Duration ways(String... expected) {
         return Waiting.until(
                 "the ways are " + List.of(expected),
-                PATIENCE,
                 () -> List.of(all.get(0).way(), all.get(1).way(), all.get(2).way())
                         .equals(List.of(expected)));
     }
@@ -354,7 +353,7 @@ class PostgresFleetIT {
         try {
             while (true) {
                 HttpResponse<String> answer = balancer.send("PUT", document, "{\"max-in-flight\":" + maxInFlight + "}");
-                if (answer.statusCode() < 503 || Figures.since(start).compareTo(PATIENCE) > 0) {
+                if (answer.statusCode() < 503 || Figures.since(start).compareTo(Scrimp.PATIENCE) > 0) {
                     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
                     return answer.body();
                 }
@@ -378,7 +377,6 @@ class PostgresFleetIT {
         for (DatabaseBalancer balancer : all) {
             Waiting.until(
                     "a change " + how + " arrives",
-                    PATIENCE,
                     () -> balancer.get("config/" + BLOG).path("max-in-flight").asInt() == value);
         }
         Figures.tell("all three have a change " + how + " after", Figures.since(start));

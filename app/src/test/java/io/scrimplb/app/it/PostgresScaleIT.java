@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * More applications than the embedded store takes, read with TLS, and what they cost. The figures of the page about PostgreSQL are
  * from {@code -Dscrimp.test.applications=10000}.
  */
-@Timeout(300)
+@Timeout(Rig.TEST_SECONDS)
 class PostgresScaleIT {
     private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 1_100);
     private static final String HEAP = "-Xmx" + System.getProperty("scrimp.test.heap", "192m");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The store in this process, against PostgreSQL: what its roles may do, and what people can do wrong with SQL. */
-@Timeout(300)
+@Timeout(Rig.TEST_SECONDS)
 class PostgresStoreIT {
     private static final DocumentKey OLD = DocumentKey.parse("static-backends/old");
     private static final DocumentKey BLOG = DocumentKey.parse("applications/blog");

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How applications are spoken with, from what stands in their files to their own sockets. */
-@Timeout(90)
+@Timeout(Rig.TEST_SECONDS)
 class ProtocolsIT {
     private static final TestCertificateAuthority PUBLIC = TestCertificateAuthority.root("public");
     private static final TestCertificateAuthority OWN = TestCertificateAuthority.root("own");

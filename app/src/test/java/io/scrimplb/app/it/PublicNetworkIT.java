@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A load balancer and backends on hosts of their own that have only public addresses. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class PublicNetworkIT {
     private static final int LISTEN = 8080;
     /** Types of TLS records (RFC 8446, 5.1). */

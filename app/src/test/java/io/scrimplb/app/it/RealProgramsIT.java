@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients and servers that people use, with the product between them. All are Debian packages; see {@code .ci/run}. */
-@Timeout(180)
+@Timeout(Rig.TEST_SECONDS)
 class RealProgramsIT {
     private static final int MEGABYTE = 1 << 20;
     private static final String S3_ACCESS = "AKIDEXAMPLE";

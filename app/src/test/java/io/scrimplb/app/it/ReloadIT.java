@@ -11,7 +11,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** HUP or USR1 reads the load balancer's file again; a mistake in it changes nothing. */
-@Timeout(60)
+@Timeout(Rig.TEST_SECONDS)
 class ReloadIT {
     @RegisterExtension
     final Rig rig = new Rig();

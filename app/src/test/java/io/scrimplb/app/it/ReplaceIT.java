@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The only load balancer is replaced by a new process, while each client comes with a new connection. */
-@Timeout(600)
+@Timeout(Rig.TEST_SECONDS)
 class ReplaceIT {
     private static final int ROUNDS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 3));
     private static final int REQUESTS_PER_SECOND = Integer.getInteger("scrimp.replace.rate", TestSize.of(50, 250));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The only agent and the only load balancer end and start again, while the application, which lives in this JVM, goes on. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class RestartIT {
     private static final int REQUESTS_PER_SECOND = TestSize.of(50, 200);
 

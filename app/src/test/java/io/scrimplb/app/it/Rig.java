@@ -32,6 +32,9 @@ import org.junit.jupiter.api.function.Executable;
  * processes said; when it passed it makes sure that none of them printed a stack trace.
  */
 final class Rig implements AfterEachCallback {
+    /** Time limit of a test. It only ends a test that hangs; where speed matters, the test measures it. */
+    static final int TEST_SECONDS = 600;
+
     /** As small as an operator would make it, and quick to start. */
     static final List<String> SMALL_JVM = List.of(
             "-Xmx64m",

@@ -22,7 +22,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
@@ -33,7 +32,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** New versions of applications come while requests flow. */
-@Timeout(300)
+@Timeout(Rig.TEST_SECONDS)
 class RolloutIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STORY_REQUESTS = TestSize.of(1_000, 10_000);
@@ -77,9 +76,7 @@ class RolloutIT {
                 "both versions of the catalog serve",
                 () -> updated.catalog().requests() > 100 && second.catalog().requests() > before + 100);
         Waiting.until(
-                "most requests are answered",
-                Duration.ofMinutes(2),
-                () -> Math.min(catalog.answered(), orders.answered()) > STORY_REQUESTS);
+                "most requests are answered", () -> Math.min(catalog.answered(), orders.answered()) > STORY_REQUESTS);
         assertThat(updated.orders().requests())
                 .as("requests to the waiting version")
                 .isZero();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The main job in separate processes: what a backend offers is routed soon after it says so. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class RoutedQuicklyIT {
     /** The goal is one second beyond the JVM's own start; a busy machine that builds something else gets this. */
     private static final Duration FIRST_ANSWER = Duration.ofSeconds(5);

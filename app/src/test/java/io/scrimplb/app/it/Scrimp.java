@@ -12,8 +12,8 @@ import java.util.function.Predicate;
 
 /** A running process of the product, or of a helper beside it, with all that it said. */
 final class Scrimp implements AutoCloseable {
-    /** For whatever is not measured: a busy machine starts a JVM in seconds. */
-    static final Duration PATIENCE = Duration.ofSeconds(60);
+    /** For whatever is not measured. With two builds on two processors, a member has needed a minute to start and join. */
+    static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final String name;
     private final Process process;

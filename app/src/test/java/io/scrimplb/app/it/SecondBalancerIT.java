@@ -13,7 +13,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The second load balancer as its page describes it: the same command on two hosts, with no file anywhere. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class SecondBalancerIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** Each asked for anew, by both applications. */

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a running cluster says of its secret and tokens, however much it is asked to say. */
-@Timeout(90)
+@Timeout(Rig.TEST_SECONDS)
 class SecretsIT {
     /** Everything, but for one class of Netty's that tells with stack traces what the JVM lacks. */
     private static final String[] TALKATIVE = Rig.smallJvmWith(

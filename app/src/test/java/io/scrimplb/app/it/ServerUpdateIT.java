@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applications are stopped, updated and started again under load, some of it slow, and no request fails. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class ServerUpdateIT {
     private static final int REQUESTS_PER_SECOND = 100;
     private static final Duration SLOW = Duration.ofSeconds(2);

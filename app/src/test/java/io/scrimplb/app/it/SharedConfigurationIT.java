@@ -14,7 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What operators do with curl at two load balancers, as the page about the shared configuration describes it. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class SharedConfigurationIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String BLOG = "/applications/blog";

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that keep small: with the options that {@code jvm-options} prints for them, and with none. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class SmallProcessesIT {
     private static final Pattern LOADED = Pattern.compile("([\\w.$]+)(?:/\\w+)? source: .*");
     /** What was seen, and a tenth more. Each thousand classes are 3 to 5 MB. */

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Many clients that read nothing, and a load balancer with as little memory as the container image gives it. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class StalledClientsIT {
     private static final long MEMORY = 128L << 20;
 

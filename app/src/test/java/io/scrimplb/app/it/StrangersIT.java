@@ -25,7 +25,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Thousands of clients that do nothing, are slow or come in a flood: the memory stays bounded, and a polite client is served. */
-@Timeout(240)
+@Timeout(Rig.TEST_SECONDS)
 class StrangersIT {
     private static final int IDLE = TestSize.of(2_000, 10_000);
     private static final int PER_CLIENT = 1_000;

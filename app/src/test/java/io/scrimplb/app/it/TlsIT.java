@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates in files, as their user has them: at the usual ports, and replaced while clients come. */
-@Timeout(90)
+@Timeout(Rig.TEST_SECONDS)
 class TlsIT {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
 

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How sockets are served, as the jar does it: the libraries it brings, and what it does without them. */
-@Timeout(60)
+@Timeout(Rig.TEST_SECONDS)
 class TransportIT {
     @RegisterExtension
     final Rig rig = new Rig();

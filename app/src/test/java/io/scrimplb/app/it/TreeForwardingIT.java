@@ -37,7 +37,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a parent does with a child that cannot serve a request. Two proxies with fixed specs, so the parent never hears of it. */
-@Timeout(60)
+@Timeout(Rig.TEST_SECONDS)
 class TreeForwardingIT {
 
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();

@@ -61,7 +61,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Trees of load balancers in this process. Applications announce themselves at the admin address of a leaf. */
-@Timeout(120)
+@Timeout(Rig.TEST_SECONDS)
 class TreeIT {
 
     private static final String CLIENT = "X-Forwarded-For: 198.51.100.1, 203.0.113.9\r\n";

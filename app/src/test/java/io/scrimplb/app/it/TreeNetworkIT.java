@@ -28,7 +28,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Trees of load balancers on hosts of their own. Each level has its own secret. Children join with tokens, or with that secret. */
-@Timeout(240)
+@Timeout(Rig.TEST_SECONDS)
 class TreeNetworkIT {
 
     private static final int ROUND = 400;

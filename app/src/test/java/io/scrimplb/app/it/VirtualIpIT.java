@@ -16,7 +16,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers that answer DNS behind a virtual IP, and a client with Knot, each on a host of its own. */
-@Timeout(300)
+@Timeout(Rig.TEST_SECONDS)
 class VirtualIpIT {
     private static final String ZONE = "lb.example.com";
     private static final String VIRTUAL = Fabric.PRIVATE + "100";
