@@ -29,6 +29,10 @@ import org.junit.jupiter.api.io.TempDir;
 class AcmeIT {
     private static final String HOST = "shop.test";
     private static final Duration VALIDITY = Duration.ofSeconds(50);
+    /** These two leave no time to repeat a refused order, which waits for a minute. */
+    private static final Duration FIRST_ORDER = Duration.ofSeconds(60);
+
+    private static final Duration RENEWAL = Duration.ofSeconds(90);
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @RegisterExtension
@@ -69,6 +73,7 @@ class AcmeIT {
         long start = System.nanoTime();
         Waiting.until(
                 "both serve one certificate",
+                FIRST_ORDER,
                 () -> trusted("lb1") && trusted("lb2") && serial("lb1").equals(serial("lb2")));
         assertThat(serial("lb1")).isNotEmpty();
         Figures.tell("from an announced domain to a trusted certificate on two load balancers", Figures.since(start));
@@ -78,7 +83,9 @@ class AcmeIT {
         first.kill();
         long killed = System.nanoTime();
         Waiting.until(
-                "the other one renews", () -> trusted("lb2") && !serial("lb2").equals(before));
+                "the other one renews",
+                RENEWAL,
+                () -> trusted("lb2") && !serial("lb2").equals(before));
         Figures.tell("from the death of the one that orders to a renewed certificate", Figures.since(killed));
         second.awaitLog("this load balancer orders certificates");
 

@@ -135,9 +135,9 @@ class DayInTheLifeIT {
         }
         step("add and remove an application while the clocks are wrong", !ENDS_SESSIONS, () -> {
             announce("three", "blog", 8082, http("blog.test"));
-            awaitEndpoints("blog", "three:8082");
+            awaitEndpoints(BALANCERS, Waiting.BEFORE_A_REPETITION, "blog", "three:8082");
             withdraw("three", "blog");
-            awaitEndpoints("blog");
+            awaitEndpoints(BALANCERS, Waiting.BEFORE_A_REPETITION, "blog");
         });
 
         assertThat(failed).isEmpty();
@@ -158,7 +158,7 @@ class DayInTheLifeIT {
             fabric.output(host, "ip", "addr", "add", address(host) + "/24", "dev", "eth0");
         }
 
-        awaitEndpoints(List.of("one"), "shop", "three:8081");
+        awaitEndpoints(List.of("one"), Scrimp.PATIENCE, "shop", "three:8081");
     }
 
     private Scrimp sessions(String host, String... applications) throws IOException {
@@ -246,17 +246,17 @@ class DayInTheLifeIT {
 
     /** Until both load balancers use exactly these. @param endpoints {@code HOST:PORT} in alphabetical order */
     private void awaitEndpoints(String application, String... endpoints) {
-        awaitEndpoints(BALANCERS, application, endpoints);
+        awaitEndpoints(BALANCERS, Scrimp.PATIENCE, application, endpoints);
     }
 
-    private void awaitEndpoints(List<String> balancers, String application, String... endpoints) {
+    private void awaitEndpoints(List<String> balancers, Duration limit, String application, String... endpoints) {
         List<String> expected = new ArrayList<>();
         for (String endpoint : endpoints) {
             String host = endpoint.substring(0, endpoint.indexOf(':'));
             expected.add(endpoint.replace(host, address(host)));
         }
         for (String balancer : balancers) {
-            Waiting.until(application + " at " + expected + " for " + balancer, () -> {
+            Waiting.until(application + " at " + expected + " for " + balancer, limit, () -> {
                 List<String> used = Admin.endpoints(status(balancer), application, true);
                 return used.size() == expected.size() && used.containsAll(expected);
             });

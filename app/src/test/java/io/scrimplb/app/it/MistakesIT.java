@@ -109,7 +109,7 @@ class MistakesIT {
         Site site = new Site(rig, directory);
         Files.writeString(site.seedFile(), "{\"seeds\": [ {\"addr");
         Site.Balancer balancer = site.balancer();
-        Waiting.until(
+        Waiting.promptly(
                 "the seed object is whole again",
                 () -> Files.readString(site.seedFile())
                         .matches("(?s)\\{.*\"address\"\\s*:\\s*\"127\\.0\\.0\\.1\".*}\\s*"));

@@ -69,7 +69,7 @@ class OrchestratorIT {
 
         load.set(10);
         List<String> answers = new ArrayList<>();
-        Waiting.until("it is removed", () -> {
+        Waiting.promptly("it is removed", () -> {
             answers.add(HttpClientConnection.get(listen, "shop.test", "/").body());
             return orchestrator.stderr().stream().anyMatch(line -> line.matches(".* scrimp-backend-\\w+ is removed"));
         });

@@ -377,6 +377,7 @@ class PostgresFleetIT {
         for (DatabaseBalancer balancer : all) {
             Waiting.until(
                     "a change " + how + " arrives",
+                    REAL_TIMES ? Scrimp.PATIENCE : Waiting.BEFORE_A_REPETITION,
                     () -> balancer.get("config/" + BLOG).path("max-in-flight").asInt() == value);
         }
         Figures.tell("all three have a change " + how + " after", Figures.since(start));

@@ -34,7 +34,7 @@ class PostgresScaleIT {
         int listen = Ports.listen();
         DatabaseBalancer balancer =
                 new DatabaseBalancer(rig, directory, port, List.of(port), "127.0.0.1:" + database.port());
-        balancer.store().put("type", "postgresql").put("timeout", "30s");
+        balancer.store().put("type", "postgresql").put("timeout", "30s").put("pull-interval", "1h");
         String rest = ":" + database.port() + "/scrimp?sslmode=verify-full&sslrootcert=" + database.certificate();
         balancer.store().put("url", "jdbc:postgresql://localhost" + rest);
         assertThat(balancer.storeCommand("migrate").stderr())

@@ -29,6 +29,9 @@ class ReplaceIT {
     private static final int KEPT_PER_SECOND = TestSize.of(20, 50);
 
     private static final String HOST = "web.test";
+    /** The running process must notice the end of a new one, not wait until its time is over. */
+    private static final String BY_TIMEOUT = "has not answered";
+
     private static final int FAILED = 1;
     private static final int PORT_TAKEN = 4;
 
@@ -119,7 +122,7 @@ class ReplaceIT {
             wrong.put("admin-address", "127.0.0.1:" + taken.getLocalPort());
             Scrimp refused = replacement(site.write("wrong.json", wrong));
             assertThat(refused.awaitExit()).isEqualTo(PORT_TAKEN);
-            running.awaitLog("has not taken over");
+            assertThat(running.awaitLog("has not taken over")).doesNotContain(BY_TIMEOUT);
         }
         awaitReplaceable(running, 1);
         assertThat(balancer.admin().get("/healthz").status()).isEqualTo(200);
@@ -136,7 +139,8 @@ class ReplaceIT {
         // By now it has the ports.
         killed.awaitLog("using epoll");
         killed.kill();
-        running.awaitLog("process " + killed.pid() + " has not taken over");
+        assertThat(running.awaitLog("process " + killed.pid() + " has not taken over"))
+                .doesNotContain(BY_TIMEOUT);
         Waiting.until("it has found its backends again", () -> backends().equals(List.of("confirmed", "confirmed")));
 
         awaitReplaceable(running, 3);

@@ -12,7 +12,10 @@ import java.util.function.Predicate;
 
 /** A running process of the product, or of a helper beside it, with all that it said. */
 final class Scrimp implements AutoCloseable {
-    /** For whatever is not measured. With two builds on two processors, a member has needed a minute to start and join. */
+    /**
+     * For whatever is not measured. With two builds on two processors, a member has needed a minute to start and join. Most timers
+     * of the product are shorter, and can hide a fault: see {@link Waiting#promptly}.
+     */
     static final Duration PATIENCE = Duration.ofMinutes(3);
 
     private final String name;

@@ -13,6 +13,7 @@ import io.scrimplb.membership.trust.JoinToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
@@ -81,7 +82,9 @@ class TreeNetworkIT {
         long start = System.nanoTime();
         Site.replace(applications.resolve("shop.scrimp.json"), application("shop"));
         answers(visitors, command);
-        Figures.tell("a service's file at the leaf to its first answer at the root", Figures.since(start));
+        Duration announced = Figures.since(start);
+        Figures.tell("a service's file at the leaf to its first answer at the root", announced);
+        assertThat(announced).isLessThan(Waiting.BEFORE_A_REPETITION);
 
         assertThat(leaf.awaitLog("would make a loop")).contains("remove parents from one of these load balancers");
         root.awaitLog("would make a loop");

@@ -24,6 +24,9 @@ final class Waiting {
     /** A long wait needs fewer looks. Its figure is then too high by a tenth at most, and by a twentieth if it is timed. */
     private static final int PAUSES_PER_WAIT = 10;
 
+    /** The product repeats much once a minute, and with its jitter after 48 seconds at the earliest. */
+    static final Duration BEFORE_A_REPETITION = Duration.ofSeconds(45);
+
     private Waiting() {}
 
     /**
@@ -75,6 +78,11 @@ final class Waiting {
 
     static Duration until(String description, Callable<Boolean> condition) {
         return until(description, Scrimp.PATIENCE, condition);
+    }
+
+    /** For what must come at the first try, not by {@linkplain #BEFORE_A_REPETITION a repetition}. Too short for a JVM's start. */
+    static Duration promptly(String description, Callable<Boolean> condition) {
+        return until(description, BEFORE_A_REPETITION, condition);
     }
 
     /** Until a request through a listener gets the expected body. */
