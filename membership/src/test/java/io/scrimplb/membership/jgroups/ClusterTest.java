@@ -7,6 +7,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.MembershipException;
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
@@ -18,6 +19,8 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.jgroups.Address;
@@ -149,6 +152,19 @@ abstract class ClusterTest {
                 .pollInterval(Duration.ofMillis(5))
                 .untilAsserted(() -> assertThat(loadBalancer.told().announced.get(backend.id()))
                         .isEqualTo(announcement));
+    }
+
+    /**
+     * For a test that forges an announcement next. A load balancer asks a new backend for its announcement, and a late answer would
+     * end the problems of the forged one. When this returns, all answers have arrived.
+     */
+    static void announceAfterAllAnswers(Node loadBalancer, Node backend, Announcement announcement) {
+        await().atMost(SOON).until(() -> loadBalancer.told().announced.containsKey(backend.id()));
+        // It asks no more now, and messages keep their order.
+        loadBalancer.membership().progress(backend.id(), new DrainProgress(1, Map.of(), Set.of()));
+        await().atMost(SOON).until(() -> backend.told().progress.containsKey(loadBalancer.id()));
+        backend.membership().announce(announcement);
+        awaitAnnounced(loadBalancer, backend, announcement);
     }
 
     /** A message of JGroups' membership protocol that has a view and no digest. */

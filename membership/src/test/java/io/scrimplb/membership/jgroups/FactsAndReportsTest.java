@@ -112,8 +112,7 @@ class FactsAndReportsTest extends ClusterTest {
     void fragmentedMessageOfAMemberWithATokenIsRefusedAndReported() throws Exception {
         Node lb = loadBalancer("lb", true);
         Node web = start(spec(Role.BACKEND, "web"), token());
-        web.membership().announce(announcement(1, "blog"));
-        awaitAnnounced(lb, web, announcement(1, "blog"));
+        announceAfterAllAnswers(lb, web, announcement(1, "blog"));
 
         web.membership()
                 .channel()

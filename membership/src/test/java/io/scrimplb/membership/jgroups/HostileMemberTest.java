@@ -84,7 +84,7 @@ class HostileMemberTest extends ClusterTest {
         Node lb = loadBalancer("lb");
         Node hostile = backend("hostile");
         awaitMembers(2, lb, hostile);
-        await().atMost(SOON).until(() -> lb.told().announced.containsKey(hostile.id()));
+        announceAfterAllAnswers(lb, hostile, announcement(1, "blog"));
         String applications = application("zero", "0") + "," + application("over", "70000") + ","
                 + application("minus", "-1") + "," + application("word", "\"x\"") + "," + application("good", "8080");
 

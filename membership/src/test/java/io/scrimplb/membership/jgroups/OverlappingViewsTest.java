@@ -365,7 +365,7 @@ class OverlappingViewsTest extends ClusterTest {
         await().atMost(SOON).pollInterval(Duration.ofMillis(20)).untilAsserted(() -> {
             Map<String, List<String>> holders = Stream.of(nodes)
                     .collect(groupingBy(
-                            node -> text(views(node).view()), mapping(node -> name(address(node)), toList())));
+                            node -> text(views(node).view()), mapping(OverlappingViewsTest::name, toList())));
             assertThat(holders).as("views, and who has them").hasSize(1);
             assertThat(nodes[0].members()).isEqualTo(nodes.length);
         });
@@ -378,6 +378,11 @@ class OverlappingViewsTest extends ClusterTest {
                         + view.getMembers().stream()
                                 .map(OverlappingViewsTest::name)
                                 .toList();
+    }
+
+    /** Not from its channel, which has no address before it joins. */
+    private static String name(Node node) {
+        return node.membership().view().self().name();
     }
 
     private static String name(Address member) {
