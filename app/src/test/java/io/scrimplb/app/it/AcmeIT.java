@@ -29,10 +29,12 @@ import org.junit.jupiter.api.io.TempDir;
 class AcmeIT {
     private static final String HOST = "shop.test";
     private static final Duration VALIDITY = Duration.ofSeconds(50);
-    /** These two leave no time to repeat a refused order, which waits for a minute. */
+    /** No time to repeat a refused order, which waits for a minute. */
     private static final Duration FIRST_ORDER = Duration.ofSeconds(60);
 
+    /** The same for an order that is due after some 35 seconds. */
     private static final Duration RENEWAL = Duration.ofSeconds(90);
+
     private static final ObjectMapper JSON = new ObjectMapper();
 
     @RegisterExtension

@@ -24,7 +24,7 @@ final class Waiting {
     /** A long wait needs fewer looks. Its figure is then too high by a tenth at most, and by a twentieth if it is timed. */
     private static final int PAUSES_PER_WAIT = 10;
 
-    /** The product repeats much once a minute, and with its jitter after 48 seconds at the earliest. */
+    /** The product repeats much once a minute, and with its jitter 48 seconds after the last time at the earliest. */
     static final Duration BEFORE_A_REPETITION = Duration.ofSeconds(45);
 
     private Waiting() {}

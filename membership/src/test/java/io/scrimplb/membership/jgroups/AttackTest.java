@@ -30,7 +30,7 @@ abstract class AttackTest extends ClusterTest {
     Node lb2;
     Node web1;
     Node web2;
-    private Node coordinator;
+    Node coordinator;
     private boolean secured;
     private int joined;
     private long revision = 1;
@@ -122,9 +122,7 @@ abstract class AttackTest extends ClusterTest {
                 assertThat(node.membership().view().member(other.id()))
                         .as(node.membership().view() + " has " + other.id())
                         .isPresent();
-                assertThat(node.told()
-                                .views
-                                .subList(marks.get(node), node.told().views.size()))
+                assertThat(node.told().views.stream().skip(marks.get(node)))
                         .as("never lost")
                         .allMatch(view -> view.member(other.id()).isPresent());
             }

@@ -155,8 +155,10 @@ abstract class ClusterTest {
     }
 
     /**
-     * For a test that forges an announcement next. A load balancer asks a new backend for its announcement, and a late answer would
-     * end the problems of the forged one. When this returns, all answers have arrived.
+     * A load balancer asks a new backend for its announcement. A late answer would end the problems of a forged announcement, or
+     * make a report come twice. When this returns, all answers have arrived.
+     *
+     * @param announcement one that the load balancer does not have yet
      */
     static void announceAfterAllAnswers(Node loadBalancer, Node backend, Announcement announcement) {
         await().atMost(SOON).until(() -> loadBalancer.told().announced.containsKey(backend.id()));

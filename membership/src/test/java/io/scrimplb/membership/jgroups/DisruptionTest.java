@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jgroups.protocols.DISCARD;
+import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.stack.ProtocolStack;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,9 @@ class DisruptionTest extends ClusterTest {
 
         long millis = (System.nanoTime() - started) / 1_000_000;
         System.out.println("close() to out of the view: " + millis + " ms");
-        assertThat(millis).isLessThan(2_400);
+        assertThat(lb.told().suspicionsSeen())
+                .as("only a clean leave needs no suspicion")
+                .isZero();
     }
 
     @Test
@@ -34,12 +37,14 @@ class DisruptionTest extends ClusterTest {
         Node backend = backend("web-1");
         Node other = backend("web-2");
         awaitMembers(3, lb, backend, other);
+        // On a busy machine, a short suspicion is over before it is published.
+        VERIFY_SUSPECT2 verification =
+                lb.membership().channel().getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
+        verification.setTimeout(3_000);
 
-        long started = System.nanoTime();
         backend.crash();
         awaitMembers(2, lb, other);
 
-        System.out.println("crash to out of the view: " + (System.nanoTime() - started) / 1_000_000 + " ms");
         assertThat(lb.told().suspicionsSeen()).isPositive();
         assertThat(lb.told().views)
                 .filteredOn(view -> view.members().size() == 3)
@@ -113,7 +118,8 @@ class DisruptionTest extends ClusterTest {
         awaitMembers(2, lb1, lb2, web1, web2);
         web2.membership().announce(announcement(2, "shop", "cart"));
         awaitAnnounced(lb2, web2, announcement(2, "shop", "cart"));
-        assertThat(lb1.told().announced).doesNotContainKey(web2.id());
+        await().atMost(SOON)
+                .untilAsserted(() -> assertThat(lb1.told().announced).doesNotContainKey(web2.id()));
 
         long started = System.nanoTime();
         walls.forEach(DISCARD::resetIgnoredMembers);

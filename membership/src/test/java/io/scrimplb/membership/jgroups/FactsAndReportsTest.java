@@ -73,6 +73,7 @@ class FactsAndReportsTest extends ClusterTest {
         Node web = start(spec(Role.BACKEND, "web"), token());
         Node other = start(spec(Role.BACKEND, "other"), token());
         awaitMembers(3, lb, web, other);
+        announceAfterAllAnswers(lb, web, announcement(1, "blog"));
 
         lb.membership().report(web.id(), List.of("application blog: its domain is another's"));
         await().atMost(SOON)

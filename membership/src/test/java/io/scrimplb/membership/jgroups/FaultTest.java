@@ -16,6 +16,7 @@ import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.SeedStore;
 import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.RefusingAddress;
+import java.net.BindException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
@@ -93,9 +94,10 @@ class FaultTest extends ClusterTest {
                         new RecordedEvents()))
                 .isInstanceOf(NoClassDefFoundError.class);
 
-        try (ServerSocket again = new ServerSocket(port, 1, loopback)) {
-            assertThat(again.isBound()).isTrue();
-        }
+        // The start waits only briefly for the event loop that closes the port.
+        await().atMost(SOON)
+                .ignoreException(BindException.class)
+                .untilAsserted(() -> new ServerSocket(port, 1, loopback).close());
     }
 
     /** Refuses the first join. */

@@ -15,9 +15,8 @@ class HostileMemberTest extends ClusterTest {
     void hostileMessagesAreIgnoredCountedAndLoggedOnce() throws Exception {
         Node lb = loadBalancer("lb");
         Node hostile = backend("hostile");
-        // Until then the load balancer asks again and again, and answers that come behind the flood are counted too.
-        hostile.membership().announce(announcement(1, "own"));
-        awaitAnnounced(lb, hostile, announcement(1, "own"));
+        // Answers that come behind the flood would be counted too.
+        announceAfterAllAnswers(lb, hostile, announcement(1, "own"));
         String[] messages = {
             "not json",
             "",

@@ -352,7 +352,11 @@ class InsiderAttackTest extends AttackTest {
                 new View(of(hostile), now + 900_000, List.of(of(hostile), of(lb2))),
                 null,
                 null));
-        await().atMost(SOON).until(() -> lb2.members() == 2);
+        // A merge may end the split before the next look.
+        await().atMost(SOON)
+                .until(() -> lb2.told().views.stream()
+                        .anyMatch(view -> view.members().size() == 2
+                                && view.member(hostile.id()).isPresent()));
 
         await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(() -> lb2.members() == 5 && lb1.members() == 5);
         System.out.println("parted by a view to whole: " + (System.nanoTime() - started) / 1_000_000 + " ms");

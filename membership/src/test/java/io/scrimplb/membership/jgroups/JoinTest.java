@@ -42,7 +42,8 @@ class JoinTest extends ClusterTest {
 
         backend.membership().announce(announcement(2, "blog", "shop"));
 
-        await().atMost(Duration.ofSeconds(3))
+        // The next question comes after 48 seconds at the earliest.
+        await().atMost(Duration.ofSeconds(30))
                 .pollInterval(Duration.ofMillis(2))
                 .untilAsserted(() ->
                         assertThat(lb.told().announced.get(backend.id())).isEqualTo(announcement(2, "blog", "shop")));

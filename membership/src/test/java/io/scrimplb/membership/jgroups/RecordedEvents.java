@@ -43,9 +43,10 @@ final class RecordedEvents implements MembershipEvents {
         if (views.isEmpty() || views.get(views.size() - 1).member(member.id()).isEmpty()) {
             outsiders.add(member.name());
         }
-        announced.put(member.id(), announcement);
         facts.put(member.id(), proved);
         announcedAtNanos.putIfAbsent(member.id(), System.nanoTime());
+        // Last, because tests wait for it.
+        announced.put(member.id(), announcement);
     }
 
     @Override

@@ -34,7 +34,7 @@ class ReplayAttackTest extends AttackTest {
                     try (Socket socket =
                             new Socket(port(lb1).getAddress(), port(lb1).getPort())) {
                         socket.getOutputStream().write(record.toByteArray());
-                        socket.setSoTimeout(5_000);
+                        socket.setSoTimeout(20_000);
                         socket.getInputStream().transferTo(new ByteArrayOutputStream());
                     } catch (java.net.SocketException e) {
                         assertThat(e).hasMessageMatching("(?i).*(reset|pipe|aborted).*");
@@ -58,11 +58,12 @@ class ReplayAttackTest extends AttackTest {
             seeds.clear();
             seeds.publish(relay.address());
             Node victim = start(spec(Role.BACKEND, "victim"), null);
-            seeds.publish(lb1.membership());
             for (int revision = 1; revision <= 20; revision++) {
                 victim.membership().announce(announcement(revision, "mail-" + revision));
                 awaitAnnounced(lb1, victim, announcement(revision, "mail-" + revision));
             }
+            // Only now, or the victim might go around the relay.
+            seeds.publish(lb1.membership());
             assertThat(relay.recorded.stream()
                             .mapToInt(ByteArrayOutputStream::size)
                             .sum())

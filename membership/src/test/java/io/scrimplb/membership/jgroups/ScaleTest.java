@@ -75,12 +75,12 @@ class ScaleTest extends ClusterTest {
         Node lb1 = loadBalancer("lb-1");
         Node lb2 = loadBalancer("lb-2");
         awaitMembers(2, lb1, lb2);
-        assertThat(lb2.membership().view().members().get(0).id()).isEqualTo(lb1.id());
+        Node follower = lb2.membership().view().members().get(0).id().equals(lb1.id()) ? lb2 : lb1;
         seeds.clear();
         Node lb3 = start(spec(Role.LOAD_BALANCER, "lb-3"));
         awaitMembers(1, lb3);
 
-        seeds.publish(lb2.membership());
+        seeds.publish(follower.membership());
 
         awaitMembers(3, lb1, lb2, lb3);
     }

@@ -198,7 +198,7 @@ class StrangersAttackTest extends AttackTest {
 
         clusterCarriesOn("connections of random bytes, secret " + secured);
 
-        await().atMost(Duration.ofSeconds(40)).until(() -> count.get() >= connections);
+        await().atMost(SOON.multipliedBy(2)).until(() -> count.get() >= connections);
         clusterCarriesOn("after " + count.get() + " connections of random bytes, secret " + secured);
         assertThat(lb1.membership().stats().refusedConnections()
                         + lb2.membership().stats().refusedConnections())

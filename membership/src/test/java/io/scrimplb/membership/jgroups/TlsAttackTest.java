@@ -77,7 +77,8 @@ class TlsAttackTest extends AttackTest {
         for (Map.Entry<String, byte[]> bytes : junk.entrySet()) {
             RawPeer peer = insider(lb1, Role.BACKEND, "junk");
             peer.bare(bytes.getValue());
-            assertThat(peer.closes(4_000)).as(bytes.getKey()).isTrue();
+            // An incomplete frame would be ended after ten seconds.
+            assertThat(peer.closes(9_000)).as(bytes.getKey()).isTrue();
         }
         clusterCarriesOn("bytes that TLS does not wrap");
     }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.NettyTransport;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jgroups.Address;
 import org.jgroups.BytesMessage;
@@ -74,7 +76,7 @@ class TokenAttackTest extends AttackTest {
 
     @Test
     void backendCannotClaimTheAddressOfALoadBalancer() throws Exception {
-        RawPeer peer = attacker(RawPeer.member(port(lb1), token, Role.BACKEND, "liar", "test"));
+        RawPeer peer = attacker(RawPeer.member(port(coordinator), token, Role.BACKEND, "liar", "test"));
         ExtendedUUID lie = MemberAddress.create(
                 new UUID(peer.address().getMostSignificantBits(), peer.address().getLeastSignificantBits()),
                 Role.LOAD_BALANCER,
@@ -86,15 +88,22 @@ class TokenAttackTest extends AttackTest {
         assertThat(MemberAddress.isLoadBalancer(forged)).isFalse();
         assertThat(MemberAddress.decode(forged)).isEmpty();
 
-        peer.message(new EmptyMessage(of(lb1))
+        peer.message(new EmptyMessage(of(coordinator))
                 .setFlag(Message.Flag.OOB, Message.Flag.NO_RELIABILITY)
                 .putHeader(VIEWS, new GmsHeader(GmsHeader.JOIN_REQ, forged)));
 
         String id = MemberAddress.id(forged);
-        await().atMost(SOON).until(() -> lb1.membership().view().member(id).isPresent());
-        assertThat(lb1.membership().view().member(id).orElseThrow().role()).isEqualTo(Role.BACKEND);
-        assertThat(lb1.membership().view().member(id).orElseThrow().name()).isEqualTo("liar");
-        assertThat(lb1.membership().view().members().get(0).id()).isEqualTo(lb1.id());
+        // It sends no heartbeats, so it is soon out of the view again.
+        ClusterView joined = await().atMost(SOON)
+                .until(
+                        () -> coordinator.told().views.stream()
+                                .filter(view -> view.member(id).isPresent())
+                                .findFirst(),
+                        Optional::isPresent)
+                .orElseThrow();
+        assertThat(joined.member(id).orElseThrow().role()).isEqualTo(Role.BACKEND);
+        assertThat(joined.member(id).orElseThrow().name()).isEqualTo("liar");
+        assertThat(joined.members().get(0).id()).isEqualTo(coordinator.id());
     }
 
     @Test

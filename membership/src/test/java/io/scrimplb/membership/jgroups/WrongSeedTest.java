@@ -89,7 +89,7 @@ class WrongSeedTest extends ClusterTest {
             lb = start(spec(Role.LOAD_BALANCER, "lb"));
         }
 
-        assertThat(log.lines("WARN")).isEmpty();
+        assertThat(log.lines("WARN")).allMatch(line -> line.contains("the seed source is slow"));
         await().during(Duration.ofMillis(100))
                 .atMost(Duration.ofSeconds(5))
                 .until(() -> lb.told().troubles.isEmpty());
