@@ -91,7 +91,8 @@ final class DomainCheck {
         String wanted = own.stream()
                 .sorted((a, b) -> Boolean.compare(PrivateAddresses.isPrivate(a), PrivateAddresses.isPrivate(b)))
                 .findFirst()
-                .map(address -> ", such as " + address.getHostAddress())
+                // A record has no room for the name of a network interface.
+                .map(address -> ", such as " + address.getHostAddress().replaceFirst("%.*", ""))
                 .orElse("");
         List<Diagnosis> findings = new ArrayList<>();
         if (!right.isEmpty()) {

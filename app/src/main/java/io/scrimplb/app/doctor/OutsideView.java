@@ -58,8 +58,8 @@ public final class OutsideView implements MembershipEvents, AutoCloseable {
 
     /** For one connection. Enough for a lost packet, which is sent again after 1 s. */
     private static final Duration CONNECT = Duration.ofMillis(2_500);
-    /** For all answers. */
-    private static final Duration LIMIT = Duration.ofSeconds(4);
+    /** For all answers. A blocked port takes all of {@link #CONNECT}, and the rest must do for a busy load balancer. */
+    private static final Duration LIMIT = Duration.ofSeconds(6);
     /** Ports in a question. More are not needed, and an answer must not take long. */
     private static final int MAX_PORTS = 100;
     /** Questions that wait. Others are dropped. */
@@ -105,7 +105,7 @@ public final class OutsideView implements MembershipEvents, AutoCloseable {
         notes = by;
     }
 
-    /** Asks all other load balancers at once. Blocks for 4 s at most. */
+    /** Asks all other load balancers at once. Blocks for 6 s at most. */
     List<Sight> ask(Collection<Integer> ports) {
         String question = Long.toString(asked.incrementAndGet(), Character.MAX_RADIX);
         String list = ports.stream().limit(MAX_PORTS).map(String::valueOf).collect(Collectors.joining(","));

@@ -32,6 +32,13 @@ class DomainCheckTest {
     }
 
     @Test
+    void proposesAnIpv6AddressWithoutItsInterface() throws Exception {
+        assertThat(check("2001:db8::7%1", "new.example.com"))
+                .singleElement()
+                .satisfies(absent -> assertThat(absent.message()).endsWith("such as 2001:db8:0:0:0:0:0:7"));
+    }
+
+    @Test
     void doesNotJudgeAPublicAddressThatMayBeTranslated() throws Exception {
         assertThat(check("10.0.0.1", "blog.example.com"))
                 .extracting(Diagnosis::level)
