@@ -100,6 +100,7 @@ public final class LoadBalancer implements RunningRole {
         this.readiness = new Readiness(
                 this::inNoCluster,
                 () -> control.status().settled(),
+                () -> control.status().registry().hasEndpoints(),
                 () -> delivery.notReady(acme),
                 this::cannotServe,
                 System::nanoTime);
@@ -185,6 +186,7 @@ public final class LoadBalancer implements RunningRole {
         if (cold) {
             WarmUp.run(proxy);
         }
+        joined.whenJoined(readiness::joined);
         readiness.started();
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }

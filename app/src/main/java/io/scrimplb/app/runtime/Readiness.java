@@ -8,15 +8,19 @@ import java.util.function.Supplier;
 
 /** Whether a load balancer is ready for clients. Thread-safe. */
 final class Readiness {
-    /** After a start, a load balancer is not ready until all backends have answered, or this time has passed. */
+    /** Once in a cluster, a load balancer is not ready until all backends have answered, or this time has passed. */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** The same while it has no endpoint at all: clients would only get errors. Less than a replacement may take. */
+    static final long SETTLE_WITHOUT_ENDPOINTS_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final BooleanSupplier inNoCluster;
     private final BooleanSupplier answered;
+    private final BooleanSupplier hasEndpoints;
     private final Supplier<List<String>> certificates;
     private final Supplier<List<String>> obstacles;
     private final LongSupplier nanoTime;
-    private volatile long startedNanos;
+    private volatile long askingSinceNanos;
     private volatile boolean started;
     private volatile boolean settled;
     private volatile boolean certified;
@@ -25,6 +29,7 @@ final class Readiness {
     /**
      * @param inNoCluster whether it needs a cluster to have anything to route, and is in none
      * @param answered whether all backends have announced their applications
+     * @param hasEndpoints whether it can serve any application
      * @param certificates reasons why clients do not get the right certificates yet
      * @param obstacles other reasons why it cannot serve clients
      * @param nanoTime as {@link System#nanoTime}
@@ -32,11 +37,13 @@ final class Readiness {
     Readiness(
             BooleanSupplier inNoCluster,
             BooleanSupplier answered,
+            BooleanSupplier hasEndpoints,
             Supplier<List<String>> certificates,
             Supplier<List<String>> obstacles,
             LongSupplier nanoTime) {
         this.inNoCluster = inNoCluster;
         this.answered = answered;
+        this.hasEndpoints = hasEndpoints;
         this.certificates = certificates;
         this.obstacles = obstacles;
         this.nanoTime = nanoTime;
@@ -44,8 +51,13 @@ final class Readiness {
 
     /** The start is complete. */
     void started() {
-        startedNanos = nanoTime.getAsLong();
+        askingSinceNanos = nanoTime.getAsLong();
         started = true;
+    }
+
+    /** It has found its cluster, perhaps long after the start. Only from now on can backends answer. */
+    void joined() {
+        askingSinceNanos = nanoTime.getAsLong();
     }
 
     /** No new clients are accepted from now on. */
@@ -69,7 +81,7 @@ final class Readiness {
             return List.of("in no cluster yet");
         }
         // Stays true: a backend that joins later does not make the load balancer unready.
-        settled = settled || answered.getAsBoolean() || nanoTime.getAsLong() - startedNanos > SETTLE_NANOS;
+        settled = settled || answered.getAsBoolean() || hasAskedLongEnough();
         if (!settled) {
             return List.of("backends are still being asked for their applications");
         }
@@ -82,5 +94,10 @@ final class Readiness {
             certified = true;
         }
         return obstacles.get();
+    }
+
+    private boolean hasAskedLongEnough() {
+        long limit = hasEndpoints.getAsBoolean() ? SETTLE_NANOS : SETTLE_WITHOUT_ENDPOINTS_NANOS;
+        return nanoTime.getAsLong() - askingSinceNanos > limit;
     }
 }

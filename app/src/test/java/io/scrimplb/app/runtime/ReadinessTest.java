@@ -9,10 +9,11 @@ class ReadinessTest {
     private long nanos = -1_000;
     private boolean inNoCluster;
     private boolean answered;
+    private boolean hasEndpoints = true;
     private List<String> certificates = List.of();
     private List<String> listeners = List.of();
-    private final Readiness readiness =
-            new Readiness(() -> inNoCluster, () -> answered, () -> certificates, () -> listeners, () -> nanos);
+    private final Readiness readiness = new Readiness(
+            () -> inNoCluster, () -> answered, () -> hasEndpoints, () -> certificates, () -> listeners, () -> nanos);
 
     private void assertWaitsFor(String what) {
         assertThat(readiness.notReady()).singleElement().asString().contains(what);
@@ -29,6 +30,30 @@ class ReadinessTest {
     @Test
     void theWaitForBackendsIsLimited() {
         readiness.started();
+        nanos += Readiness.SETTLE_NANOS;
+        assertWaitsFor("still being asked");
+        nanos++;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
+    @Test
+    void itWaitsLongerWhileItHasNothingToServe() {
+        hasEndpoints = false;
+        readiness.started();
+        nanos += Readiness.SETTLE_WITHOUT_ENDPOINTS_NANOS;
+        assertWaitsFor("still being asked");
+        nanos++;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
+    @Test
+    void theWaitForBackendsBeginsWhenItFindsItsCluster() {
+        inNoCluster = true;
+        readiness.started();
+        nanos += 2 * Readiness.SETTLE_WITHOUT_ENDPOINTS_NANOS;
+        assertWaitsFor("in no cluster");
+        inNoCluster = false;
+        readiness.joined();
         nanos += Readiness.SETTLE_NANOS;
         assertWaitsFor("still being asked");
         nanos++;
