@@ -22,6 +22,7 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -54,7 +55,10 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
     /** One thread more for renewal information, and one for checks. */
     private final AcmeThreads threads = new AcmeThreads(CertificateOrders.AT_ONCE + 2);
 
-    private final long createdNanos = System.nanoTime();
+    /** The start, and then the first view: the others cannot send their certificates before it. */
+    private volatile long waitingSinceNanos = System.nanoTime();
+
+    private final AtomicBoolean viewed = new AtomicBoolean();
 
     /** Only for the event thread. */
     private final ClockSteps clockSteps;
@@ -71,7 +75,7 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
     private int checks;
 
     private AcmeService(AcmeSettings settings, CertificateRegistry registry, MeterRegistry meters, Clock clock) {
-        this.clockSteps = new ClockSteps(clock.instant(), createdNanos);
+        this.clockSteps = new ClockSteps(clock.instant(), System.nanoTime());
         this.state = new AcmeState(
                 new StateDirectory(settings.state())
                         .below("acme")
@@ -114,6 +118,9 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
     /** Members joined or left the cluster. */
     @Override
     public void viewChanged(ClusterView view) {
+        if (!viewed.getAndSet(true)) {
+            waitingSinceNanos = System.nanoTime();
+        }
         List<Member> loadBalancers = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .toList();
@@ -163,7 +170,7 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
         if (ready) {
             return List.of();
         }
-        if (awaited.isEmpty() || System.nanoTime() - createdNanos >= AcmeMembers.PATIENCE.toNanos()) {
+        if (awaited.isEmpty() || System.nanoTime() - waitingSinceNanos >= AcmeMembers.PATIENCE.toNanos()) {
             ready = true;
             return List.of();
         }

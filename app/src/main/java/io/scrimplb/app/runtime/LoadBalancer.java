@@ -100,7 +100,7 @@ public final class LoadBalancer implements RunningRole {
         this.readiness = new Readiness(
                 this::inNoCluster,
                 () -> control.status().settled(),
-                () -> control.status().registry().hasEndpoints(),
+                () -> control.status().registry().served() > 0,
                 () -> delivery.notReady(acme),
                 this::cannotServe,
                 System::nanoTime);

@@ -8,15 +8,15 @@ import java.util.function.Supplier;
 
 /** Whether a load balancer is ready for clients. Thread-safe. */
 final class Readiness {
-    /** Once in a cluster, a load balancer is not ready until all backends have answered, or this time has passed. */
+    /** After its start or a later join, a load balancer waits at most this long for the answers of all backends. */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** The same while it has no endpoint at all: clients would only get errors. Less than a replacement may take. */
-    static final long SETTLE_WITHOUT_ENDPOINTS_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** The same while it serves nothing: clients would only get errors. Shorter than {@code --replace} waits for it. */
+    static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final BooleanSupplier inNoCluster;
     private final BooleanSupplier answered;
-    private final BooleanSupplier hasEndpoints;
+    private final BooleanSupplier serves;
     private final Supplier<List<String>> certificates;
     private final Supplier<List<String>> obstacles;
     private final LongSupplier nanoTime;
@@ -29,7 +29,7 @@ final class Readiness {
     /**
      * @param inNoCluster whether it needs a cluster to have anything to route, and is in none
      * @param answered whether all backends have announced their applications
-     * @param hasEndpoints whether it can serve any application
+     * @param serves whether any application has a route and an endpoint
      * @param certificates reasons why clients do not get the right certificates yet
      * @param obstacles other reasons why it cannot serve clients
      * @param nanoTime as {@link System#nanoTime}
@@ -37,13 +37,13 @@ final class Readiness {
     Readiness(
             BooleanSupplier inNoCluster,
             BooleanSupplier answered,
-            BooleanSupplier hasEndpoints,
+            BooleanSupplier serves,
             Supplier<List<String>> certificates,
             Supplier<List<String>> obstacles,
             LongSupplier nanoTime) {
         this.inNoCluster = inNoCluster;
         this.answered = answered;
-        this.hasEndpoints = hasEndpoints;
+        this.serves = serves;
         this.certificates = certificates;
         this.obstacles = obstacles;
         this.nanoTime = nanoTime;
@@ -78,6 +78,8 @@ final class Readiness {
             return List.of("starting");
         }
         if (inNoCluster.getAsBoolean()) {
+            // The next call may come after the join, but before joined().
+            askingSinceNanos = nanoTime.getAsLong();
             return List.of("in no cluster yet");
         }
         // Stays true: a backend that joins later does not make the load balancer unready.
@@ -97,7 +99,7 @@ final class Readiness {
     }
 
     private boolean hasAskedLongEnough() {
-        long limit = hasEndpoints.getAsBoolean() ? SETTLE_NANOS : SETTLE_WITHOUT_ENDPOINTS_NANOS;
+        long limit = serves.getAsBoolean() ? SETTLE_NANOS : SETTLE_WITHOUT_ROUTES_NANOS;
         return nanoTime.getAsLong() - askingSinceNanos > limit;
     }
 }

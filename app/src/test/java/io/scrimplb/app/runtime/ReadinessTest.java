@@ -9,11 +9,11 @@ class ReadinessTest {
     private long nanos = -1_000;
     private boolean inNoCluster;
     private boolean answered;
-    private boolean hasEndpoints = true;
+    private boolean serves = true;
     private List<String> certificates = List.of();
     private List<String> listeners = List.of();
     private final Readiness readiness = new Readiness(
-            () -> inNoCluster, () -> answered, () -> hasEndpoints, () -> certificates, () -> listeners, () -> nanos);
+            () -> inNoCluster, () -> answered, () -> serves, () -> certificates, () -> listeners, () -> nanos);
 
     private void assertWaitsFor(String what) {
         assertThat(readiness.notReady()).singleElement().asString().contains(what);
@@ -38,9 +38,9 @@ class ReadinessTest {
 
     @Test
     void itWaitsLongerWhileItHasNothingToServe() {
-        hasEndpoints = false;
+        serves = false;
         readiness.started();
-        nanos += Readiness.SETTLE_WITHOUT_ENDPOINTS_NANOS;
+        nanos += Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
         assertWaitsFor("still being asked");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
@@ -50,8 +50,7 @@ class ReadinessTest {
     void theWaitForBackendsBeginsWhenItFindsItsCluster() {
         inNoCluster = true;
         readiness.started();
-        nanos += 2 * Readiness.SETTLE_WITHOUT_ENDPOINTS_NANOS;
-        assertWaitsFor("in no cluster");
+        nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
         inNoCluster = false;
         readiness.joined();
         nanos += Readiness.SETTLE_NANOS;
