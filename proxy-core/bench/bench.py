@@ -197,13 +197,13 @@ class Bench:
         resident: list[int] = []
         midway = lambda: resident.append(resident_kib(proxy.pid))  # noqa: E731
         if rate:
-            figures, load_group = self.load.fixed_rate(scenario, port, seconds, midway, rate, seed)
+            figures, load_session = self.load.fixed_rate(scenario, port, seconds, midway, rate, seed)
         else:
-            figures, load_group = self.load.saturate(scenario, port, seconds, midway)
+            figures, load_session = self.load.saturate(scenario, port, seconds, midway)
         after, elapsed = Cpu(), time.monotonic() - start
         if proxy.ended():
             raise Failure(f"{running.peer.name} ended under load: {proxy.last_words()}")
-        ours = {proxy.pid, self.origin.pid, load_group}
+        ours = {proxy.pid, self.origin.pid, load_session}
         run = _figures(figures, before, after, proxy.pid, elapsed)
         softirq_seconds = after.ksoftirqd(cpus.proxy) - before.ksoftirqd(cpus.proxy)
         run["work_us"] = worked(threads, working(proxy.pid)) / max(figures.requests, 1) * 1e6
@@ -240,7 +240,7 @@ def _disturbance(run: dict) -> float:
 
 
 def _figures(figures: Figures, before: Cpu, after: Cpu, pid: int, elapsed: float) -> dict:
-    user, system = (later - earlier for later, earlier in zip(after.group(pid), before.group(pid), strict=True))
+    user, system = (later - earlier for later, earlier in zip(after.session(pid), before.session(pid), strict=True))
     requests = max(figures.requests, 1)
     return {
         "rps": figures.requests / figures.seconds,

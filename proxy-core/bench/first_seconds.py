@@ -75,9 +75,9 @@ def _one_start(plan: StartPlan, peer: Peer, site: Site, load: Load, seed: int) -
             exchange.await_ready(peer.name, process, site.admin_port)
         periods = []
         for begin, end in plan.periods():
-            before = sum(Cpu().group(process.pid))
+            before = sum(Cpu().session(process.pid))
             figures, _ = load.fixed_rate(BY_NAME["small"], site.http_port, end - begin, None, plan.rate, seed + 1)
-            periods.append(Period(figures, sum(Cpu().group(process.pid)) - before, pss_kib(process.pid)))
+            periods.append(Period(figures, sum(Cpu().session(process.pid)) - before, pss_kib(process.pid)))
         return periods
     finally:
         process.stop()

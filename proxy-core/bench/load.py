@@ -52,7 +52,7 @@ class Load:
         """As many requests as go: each connection sends its next one when the last is answered.
 
         :param midway: what is called once under load
-        :return: the figures, and the process group of the generator
+        :return: the figures, and the session of the generator
         """
         if scenario.streams:
             return self._saturate_by_http2(scenario, port, seconds, midway)
@@ -71,10 +71,10 @@ class Load:
         command += ["--max-concurrent-streams", str(scenario.streams), "--duration", str(seconds)]
         command += ["--log-file", str(log), "--connect-to", f"127.0.0.1:{port}", "--header", f":authority: {HOST}"]
         command += [f"https://{HOST}:{port}{scenario.path}"]
-        output, group = process.run(command, self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
+        output, session = process.run(command, self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
         if not log.exists():
             raise Failure(f"h2load gave no figures: {output.strip()[-300:]}")
-        return h2load_figures(log.read_text(), output, seconds), group
+        return h2load_figures(log.read_text(), output, seconds), session
 
     def fixed_rate(
         self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None, rate: float, seed: int
@@ -84,11 +84,11 @@ class Load:
         return self._run([str(word) for word in command], seconds, midway)
 
     def _run(self, command: list[str], seconds: int, midway: Callable[[], None] | None) -> tuple[Figures, int]:
-        output, group = process.run(command, self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
+        output, session = process.run(command, self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
         lines = [line for line in output.splitlines() if line.startswith("FIGURES ")]
         if not lines:
             raise Failure(f"{Path(command[0]).name} gave no figures: {output.strip()[-300:]}")
-        return Figures(**json.loads(lines[0].removeprefix("FIGURES "))), group
+        return Figures(**json.loads(lines[0].removeprefix("FIGURES "))), session
 
 
 def h2load_figures(log: str, output: str, seconds: int) -> Figures:

@@ -16,11 +16,9 @@ _libc = ctypes.CDLL(None, use_errno=True)
 
 
 def _prepare(cpu: int):
-    """In the child, before the program: a process group, one CPU, as many files as allowed, and no life without us."""
+    """In the child, before the program: one CPU, as many files as allowed, and no life without us."""
 
     def prepare() -> None:
-        # Not a session: Linux shares a CPU equally among sessions (autogroup in sched(7)), which starves other work.
-        os.setpgid(0, 0)
         _libc.prctl(_TELL_ME_OF_PARENTS_DEATH, signal.SIGTERM)
         os.sched_setaffinity(0, {cpu})
         hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -31,7 +29,7 @@ def _prepare(cpu: int):
 
 
 class Process:
-    """A server in a process group of its own, which is how it is counted and how it is ended."""
+    """A server in a session of its own, which is how it is counted and how it is ended."""
 
     def __init__(self, command: list[str], cpu: int, log: Path, environment: dict[str, str] | None = None) -> None:
         self.log = log
@@ -42,6 +40,7 @@ class Process:
                 stdout=output,
                 stderr=output,
                 env=environment,
+                start_new_session=True,
                 preexec_fn=_prepare(cpu),
             )
         self.pid = self._process.pid
@@ -56,7 +55,7 @@ class Process:
     def stop(self) -> None:
         for signal_, seconds in ((signal.SIGTERM, 3), (signal.SIGKILL, 5)):
             try:
-                # What outlived its leader is in the group too.
+                # The group is our own session's; what outlived its leader is in it too.
                 os.killpg(self.pid, signal_)
             except ProcessLookupError:
                 break
@@ -70,7 +69,7 @@ class Process:
 def run(
     command: list[str], cpu: int, seconds: float, midway: Callable[[], None] | None = None, midway_seconds: float = 0
 ) -> tuple[str, int]:
-    """Runs a program to its end, which has to come within the time; its output and its process group.
+    """Runs a program to its end, which has to come within the time; its output and its session.
 
     :param midway: what is called once while it runs, so many seconds after its start
     """
@@ -80,6 +79,7 @@ def run(
         stdout=subprocess.PIPE,
         stderr=subprocess.STDOUT,
         text=True,
+        start_new_session=True,
         preexec_fn=_prepare(cpu),
     )
     try:

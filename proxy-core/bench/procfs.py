@@ -19,7 +19,7 @@ class Cpu:
     """CPU seconds of all processes, at one moment."""
 
     def __init__(self) -> None:
-        # pid -> (group, name, CPU it last ran on, user seconds, system seconds)
+        # pid -> (session, name, CPU it last ran on, user seconds, system seconds)
         self.processes: dict[int, tuple[int, str, int, float, float]] = {}
         for entry in os.listdir("/proc"):
             if entry.isdigit():
@@ -27,11 +27,11 @@ class Cpu:
                     name, fields = _fields(f"/proc/{entry}/stat")
                 except OSError:
                     continue  # it ended meanwhile
-                group, user, system, processor = (fields[i] for i in (2, 11, 12, 36))
-                self.processes[int(entry)] = (group, name, processor, user / _TICKS, system / _TICKS)
+                session, user, system, processor = (fields[i] for i in (3, 11, 12, 36))
+                self.processes[int(entry)] = (session, name, processor, user / _TICKS, system / _TICKS)
 
-    def group(self, leader: int) -> tuple[float, float]:
-        """User and system seconds of a process that leads a process group, and of all in it."""
+    def session(self, leader: int) -> tuple[float, float]:
+        """User and system seconds of a process that leads a session, and of all in it."""
         mine = [p for p in self.processes.values() if p[0] == leader]
         return sum(p[3] for p in mine), sum(p[4] for p in mine)
 
@@ -39,11 +39,11 @@ class Cpu:
         """Seconds of the kernel's thread that takes over network work of a busy CPU."""
         return sum(p[3] + p[4] for p in self.processes.values() if p[1] == f"ksoftirqd/{cpu}")
 
-    def others(self, later: "Cpu", cpus: set[int], groups: set[int]) -> float:
-        """Seconds until the later moment on these CPUs of processes outside these process groups, but for this one."""
+    def others(self, later: "Cpu", cpus: set[int], sessions: set[int]) -> float:
+        """Seconds until the later moment on these CPUs of processes outside these sessions, but for this one."""
         seconds = 0.0
-        for pid, (group, name, processor, user, system) in later.processes.items():
-            if group in groups or pid == os.getpid() or processor not in cpus or name.startswith("ksoftirqd/"):
+        for pid, (session, name, processor, user, system) in later.processes.items():
+            if session in sessions or pid == os.getpid() or processor not in cpus or name.startswith("ksoftirqd/"):
                 continue
             before = self.processes.get(pid, (0, "", 0, 0.0, 0.0))
             seconds += user + system - before[3] - before[4]
@@ -62,7 +62,7 @@ def steal(cpus: set[int]) -> float:
 
 
 def resident_kib(leader: int) -> int:
-    """Resident memory of a process group's processes; pages that two of them share count twice."""
+    """Resident memory of a session's processes; pages that two of them share count twice."""
     kib = 0
     for pid, process in Cpu().processes.items():
         if process[0] == leader:
@@ -75,7 +75,7 @@ def resident_kib(leader: int) -> int:
 
 
 def pss_kib(leader: int) -> int:
-    """Memory of a process group's processes. Pages that processes share are divided among them."""
+    """Memory of a session's processes. Pages that processes share are divided among them."""
     kib = 0
     for pid, process in Cpu().processes.items():
         if process[0] == leader:
@@ -94,7 +94,7 @@ def _threads(pid: int) -> list[str]:
 
 
 def working(leader: int) -> dict[int, float]:
-    """CPU seconds of each thread of a process group that is no JIT compiler.
+    """CPU seconds of each thread of a session that is no JIT compiler.
 
     The whole less the compilers would not do: they run on between the two readings, and may use far more than the rest.
     """
@@ -117,7 +117,7 @@ def worked(before: dict[int, float], after: dict[int, float]) -> float:
 
 
 def busiest_thread(leader: int) -> int:
-    """The thread that has used the most CPU time of all processes of a process group: the worker, the event loop."""
+    """The thread that has used the most CPU time of all processes of a session: the worker, the event loop."""
     most, found = -1, leader
     for pid, process in Cpu().processes.items():
         if process[0] == leader:

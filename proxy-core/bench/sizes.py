@@ -97,7 +97,7 @@ def _measure(plan: SizePlan, peer: Peer, site: Site, ports: machine.Ports) -> li
         process, begun = _start(plan, peer, site)
         try:
             sizes.first_seconds.append(time.monotonic() - begun)
-            sizes.first_cpu_seconds.append(sum(Cpu().group(process.pid)))
+            sizes.first_cpu_seconds.append(sum(Cpu().session(process.pid)))
             if isinstance(peer, Scrimp):
                 exchange.await_ready(peer.name, process, site.admin_port)
                 sizes.ready_seconds.append(time.monotonic() - begun)

@@ -1,12 +1,10 @@
 """How figures are made from what was seen: `python3 -m unittest`. The build's smoke tries the measuring itself."""
 
 import os
-import sys
 import threading
 import time
 import unittest
 
-import process
 import syscalls
 import tools
 from failure import Missing
@@ -137,7 +135,7 @@ class Work(unittest.TestCase):
                 file.write(name)
             while time.thread_time() < 0.05:
                 pass
-            seen[name] = working(os.getpgid(0)).get(thread, 0)
+            seen[name] = working(os.getsid(0)).get(thread, 0)
 
         for name in ("C2 CompilerThre", "scrimp-loop"):
             thread = threading.Thread(target=look, args=(name,))
@@ -145,14 +143,6 @@ class Work(unittest.TestCase):
             thread.join()
         self.assertEqual(seen["C2 CompilerThre"], 0)
         self.assertGreater(seen["scrimp-loop"], 0)
-
-
-class Children(unittest.TestCase):
-    @unittest.skipUnless(sys.platform == "linux", "needs Linux")
-    def test_a_child_leads_a_process_group_in_our_session(self):
-        command = [sys.executable, "-c", "import os; print(os.getpgid(0), os.getsid(0))"]
-        output, group = process.run(command, min(os.sched_getaffinity(0)), 50)
-        self.assertEqual(output.split(), [str(group), str(os.getsid(0))])
 
 
 class Tools(unittest.TestCase):

@@ -10,6 +10,7 @@ import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
@@ -77,17 +78,13 @@ class BenchmarkSmokeIT {
 
     @Test
     void figuresAreMadeAsTheTestsOfTheBenchmarkSay() throws Exception {
-        Scrimp tests = start(python(), "-B", "-m", "unittest", "discover", "--start-directory", DIRECTORY.toString());
+        Scrimp tests = start("-B", "-m", "unittest", "discover", "--start-directory", DIRECTORY.toString());
         assertThat(tests.awaitExit()).as(tests.report()).isZero();
     }
 
     private JsonNode measure() throws Exception {
         Path results = directory.resolve("results.json");
-        // Linux gives a session as much CPU as the rest of the build (autogroup). With less, the proxy would stay cold.
-        // Ctrl-C does not reach that session: the benchmark then ends when it cannot write its next line.
         Scrimp benchmark = start(
-                Rig.find("setsid", "util-linux").toString(),
-                python(),
                 DIRECTORY.resolve("run").toString(),
                 "--quick",
                 "--scenarios=" + String.join(",", SCENARIOS),
@@ -103,12 +100,14 @@ class BenchmarkSmokeIT {
         return new ObjectMapper().readTree(results.toFile()).path("summary");
     }
 
-    private Scrimp start(String... command) throws IOException {
-        return rig.closing(new Scrimp("the benchmark", new ProcessBuilder(command).start()));
-    }
-
-    private static String python() {
-        return Rig.find("python3", "python3").toString();
+    private Scrimp start(String... arguments) {
+        List<String> command = new ArrayList<>(List.of("python3"));
+        command.addAll(List.of(arguments));
+        try {
+            return rig.closing(new Scrimp("the benchmark", new ProcessBuilder(command).start()));
+        } catch (IOException e) {
+            return skip("python3 is missing: apt-get install python3");
+        }
     }
 
     /** Where a tool is missing; a build that counts has all of them. */
