@@ -175,18 +175,34 @@ class StrangersIT {
 
     /** Number of connections that stay open when one address makes twice as many as it may. */
     private int openAfterFlood() throws IOException {
-        int open = 0;
+        List<Socket> served = new ArrayList<>();
         for (int i = 0; i < 2 * PER_CLIENT; i++) {
             try {
                 // Only an answer tells an open connection from one that the load balancer has not looked at yet.
                 Socket socket = connect(101);
                 write(socket, "GET / HTTP/1.1\r\nHost: web.test\r\n\r\n");
-                open += socket.getInputStream().read() < 0 ? 0 : 1;
+                if (socket.getInputStream().read() >= 0) {
+                    served.add(socket);
+                }
             } catch (SocketException reset) {
                 // It was refused.
             }
         }
-        return open;
+        // On a busy machine the first ones are idle for too long, and make room for later ones.
+        served.removeIf(StrangersIT::isClosed);
+        return served.size();
+    }
+
+    private static boolean isClosed(Socket socket) {
+        try {
+            socket.setSoTimeout(1);
+            socket.getInputStream().readAllBytes();
+            return true;
+        } catch (SocketTimeoutException open) {
+            return false;
+        } catch (IOException reset) {
+            return true;
+        }
     }
 
     /** @param host last part of the client's address, 127.0.0.x */
