@@ -60,6 +60,16 @@ class ReadinessTest {
     }
 
     @Test
+    void aLookBeforeItIsToldOfTheJoinDoesNotEndTheWait() {
+        inNoCluster = true;
+        readiness.started();
+        nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
+        assertWaitsFor("in no cluster");
+        inNoCluster = false;
+        assertWaitsFor("still being asked");
+    }
+
+    @Test
     void aBackendThatJoinsLaterDoesNotMakeItUnready() {
         answered = true;
         readiness.started();
