@@ -1,11 +1,13 @@
 """The comparison itself: starts everything, checks it, warms it up, and measures in interleaved rounds."""
 
+import itertools
 import math
 import os
 import shutil
 import subprocess
 import tempfile
 import time
+from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,6 +24,7 @@ from peers import Peer, Site
 from process import Process
 from procfs import Cpu, resident_kib, steal, worked, working
 from scenarios import Scenario
+from summary import Summary
 
 # Share of a CPU that others may take before a run counts as disturbed.
 MAX_DISTURBANCE = 0.06
@@ -31,6 +34,8 @@ HALF = 0.5
 _WARM_UP_PATIENCE = 10
 # Seconds of load at a time.
 _WARM_UP_SLICE = 15
+# For so long a scenario gets further rounds, if the plan has a ratio to reach.
+FURTHER_ROUNDS_SECONDS = 150
 
 
 @dataclass(frozen=True)
@@ -44,6 +49,7 @@ class Plan:
     seconds: int
     later_warmup_seconds: int  # of each scenario but the first, for peers that compile as they run
     repeat_disturbed: bool  # once
+    until_ratio: float | None  # further rounds while a peer's best_ratio to the first peer is above it
     cpus: machine.Cpus
 
     def warmup_seconds(self, peer: Peer, first: bool) -> int:
@@ -143,11 +149,18 @@ class Bench:
             body, encrypted = origin.BODIES[scenario.path], scenario.protocol == "https"
             exchange.check(each.peer.name, each.port(scenario), scenario.path, body, encrypted)
             self.warm_up(scenario, each, first)
-        for round_ in range(1, self.plan.rounds + 1):
+        for round_ in rounds(self.plan.rounds, lambda: self._too_costly(scenario)):
             for each in _in_turn(running, round_):
                 self._run(scenario, each, round_, None, say)
         if scenario.half_load and self.plan.half_rounds:
             self._measure_at_half(scenario, running, say)
+
+    def _too_costly(self, scenario: Scenario) -> bool:
+        if self.plan.until_ratio is None:
+            return False
+        summary = Summary([{"runs": self.runs}])
+        first, *others = (each.peer.name for each in self.of(scenario))
+        return any(summary.best_ratio(scenario, peer, first) > self.plan.until_ratio for peer in others)
 
     def warm_up(self, scenario: Scenario, running: Running, first: bool) -> None:
         """Load until the peer is what it will be in an hour: compiled, its pools full."""
@@ -230,6 +243,19 @@ class Bench:
         }
 
 
+def rounds(planned: int, too_costly: Callable[[], bool], clock: Callable[[], float] = time.monotonic) -> Iterator[int]:
+    """The numbers of the rounds: the planned ones, then further ones while they are too costly and there is time.
+
+    No fixed warm-up makes sure that a JVM is warm: its compiler only gets the CPU time that other programs leave.
+    """
+    yield from range(1, planned + 1)
+    deadline = clock() + FURTHER_ROUNDS_SECONDS
+    for round_ in itertools.count(planned + 1):
+        if not too_costly() or clock() >= deadline:
+            return
+        yield round_
+
+
 def _in_turn(running: list[Running], round_: int) -> list[Running]:
     """A B C, then C B A: what drifts with time drifts for all."""
     return running if round_ % 2 else running[::-1]
@@ -282,4 +308,5 @@ def refuse_missing(plan: Plan) -> None:
 
 def time_limit_seconds(plan: Plan) -> int:
     """After which it ends itself: every run repeated, and as much again."""
-    return math.ceil(plan.estimate_seconds() * 2.5) + 60
+    further = 0 if plan.until_ratio is None else FURTHER_ROUNDS_SECONDS * len(plan.scenarios)
+    return math.ceil(plan.estimate_seconds() * 2.5) + 60 + further

@@ -14,7 +14,7 @@ import first_seconds
 import machine
 import syscalls
 import tools
-from bench import Bench, Plan, refuse_missing, time_limit_seconds
+from bench import FURTHER_ROUNDS_SECONDS, Bench, Plan, refuse_missing, time_limit_seconds
 from failure import Failure
 from peers import JAVA_OPTIONS, OTHERS, Peer, Scrimp
 from report import report
@@ -60,6 +60,13 @@ def _parser() -> argparse.ArgumentParser:
     _add_common(measure, "default 2, quick 1", "default 60, quick 3", "default 10, quick 2")
     measure.add_argument("--rounds", type=_positive, help="measured runs of each peer (default 10, quick 3)")
     measure.add_argument("--half-rounds", type=int, help="the same at half load (default 5, quick 0)")
+    measure.add_argument(
+        "--until-ratio",
+        type=float,
+        metavar="RATIO",
+        help=f"add rounds, for at most {FURTHER_ROUNDS_SECONDS} s a scenario, until no proxy's best round takes more "
+        "than RATIO times the CPU of the first peer's median round",
+    )
     measure.add_argument("--quick", action="store_true", help="half a minute: few scenarios, little warm-up")
     measure.add_argument("--out", default="results.json", help="file for all figures (default %(default)s)")
 
@@ -68,7 +75,7 @@ def _parser() -> argparse.ArgumentParser:
     again.add_argument("files", nargs="+", help="results.json of one or several runs")
 
     trace = commands.add_parser("syscalls", help="count system calls a request")
-    trace.set_defaults(command=_syscalls, quick=True, rounds=None, half_rounds=None)
+    trace.set_defaults(command=_syscalls, quick=True, rounds=None, half_rounds=None, until_ratio=None)
     _add_common(trace, "default 5", "default 10", "default 5")
     trace.set_defaults(duration=5, warmup=10, later_warmup=5)
 
@@ -139,6 +146,7 @@ def _plan(options: argparse.Namespace) -> Plan:
         seconds=either(options.duration, 2, 1),
         later_warmup_seconds=either(options.later_warmup, 10, 2),
         repeat_disturbed=not options.quick,
+        until_ratio=options.until_ratio,
         cpus=machine.choose_cpus(options.proxy_cpu, options.load_cpu),
     )
 

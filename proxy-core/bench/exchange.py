@@ -8,7 +8,7 @@ from failure import Failure
 from process import Process
 from scenarios import HOST
 
-_START_SECONDS = 30
+_START_SECONDS = 90
 
 
 def get(port: int, path: str, encrypted: bool = False, host: str = HOST) -> tuple[int, bytes, str]:

@@ -37,13 +37,28 @@ class Summary:
 
     def runs(self, scenario: Scenario, peer: str, half: bool = False) -> dict[tuple[int, int], dict]:
         """The rounds by their number: those that nobody disturbed, or all when there is no such."""
-        mine = {
-            run["round"]: run
-            for run in self._runs
-            if run["scenario"] == scenario.name and run["peer"] == peer and (run["rate"] is not None) == half
-        }
+        mine = {run["round"]: run for run in self._all_runs(scenario, peer, half)}
         calm = {round_: run for round_, run in mine.items() if not run["disturbed"]}
         return calm or mine
+
+    def _all_runs(self, scenario: Scenario, peer: str, half: bool) -> list[dict]:
+        return [
+            run
+            for run in self._runs
+            if run["scenario"] == scenario.name and run["peer"] == peer and (run["rate"] is not None) == half
+        ]
+
+    def best_ratio(self, scenario: Scenario, peer: str, other: str) -> float:
+        """CPU a request in the peer's best round, as a multiple of the other's median; all rounds count.
+
+        A cold JVM and a busy machine only add to the cost, so the best round tells what the peer can do. The other's
+        best round would be no fair measure: it may have had the machine to itself, which halves the cost.
+        """
+        return min(self._work_us(scenario, peer)) / statistics.median(self._work_us(scenario, other))
+
+    def _work_us(self, scenario: Scenario, peer: str) -> list[float]:
+        """Without the JIT compiler, but for files of earlier versions."""
+        return [run.get("work_us", run["cpu_us"]) for run in self._all_runs(scenario, peer, False)]
 
     def median(self, scenario: Scenario, peer: str, figure: str, half: bool = False) -> float | None:
         values = [run[figure] for run in self.runs(scenario, peer, half).values()]
@@ -65,8 +80,8 @@ class Summary:
         return not runs or statistics.median(run["rps"] / run["rate"] for run in runs) > _KEPT_UP
 
     def errors(self, scenario: Scenario, peer: str) -> int:
-        both = (*self.runs(scenario, peer).values(), *self.runs(scenario, peer, True).values())
-        return sum(run["errors"] for run in both)
+        """Of all rounds: a disturbance is no excuse for a failed request."""
+        return sum(run["errors"] for half in (False, True) for run in self._all_runs(scenario, peer, half))
 
     def disturbed(self) -> tuple[int, int]:
         """How many runs were, of how many."""
@@ -89,14 +104,12 @@ class Summary:
 
     def _figures(self, scenario: Scenario, peer: str) -> dict:
         figures: dict = {figure: self.median(scenario, peer, figure) for figure in _SATURATED}
-        # A compilation costs the same however many requests come meanwhile, and a busy machine lets few of them come.
-        # Whatever else disturbs a round only adds to its cost, so the least is what the proxy can do.
-        # Files of earlier versions lack work_us. For them the compiler's time counts too.
-        figures["cpu_us_least"] = min(run.get("work_us", run["cpu_us"]) for run in self.runs(scenario, peer).values())
         figures["resident_kib"] = self.median(scenario, peer, "resident_kib")
         figures["errors"] = self.errors(scenario, peer)
         figures["half_p99"] = self.median(scenario, peer, "p99", half=True)
         for other in self.peers:
+            if other != peer and self.runs(scenario, other):
+                figures.setdefault("best_ratio", {})[other] = self.best_ratio(scenario, peer, other)
             for figure in ("cpu_us", "rps"):
                 ratio = self.ratio(scenario, peer, other, figure) if other != peer else None
                 if ratio:

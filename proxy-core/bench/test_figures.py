@@ -1,5 +1,6 @@
 """How figures are made from what was seen: `python3 -m unittest`. The build's smoke tries the measuring itself."""
 
+import itertools
 import os
 import threading
 import time
@@ -7,6 +8,7 @@ import unittest
 
 import syscalls
 import tools
+from bench import FURTHER_ROUNDS_SECONDS, rounds
 from failure import Missing
 from load import h2load_figures
 from procfs import worked, working
@@ -68,11 +70,19 @@ class Ratios(unittest.TestCase):
         ratio = Summary([document(*runs)]).ratio(self.small, "scrimp", "nginx", "cpu_us")
         self.assertAlmostEqual(ratio.median, 0.8)
 
-    def test_of_the_least_cost_leave_out_what_the_compiler_took(self):
+    def test_of_the_best_round_leave_out_what_the_compiler_took(self):
         compiling, calm = run("scrimp", 1, 30) | {"work_us": 8.0}, run("scrimp", 2, 9)
         figures = Summary([document(run("nginx", 1, 10), compiling, calm)]).document()["small"]["scrimp"]
-        self.assertAlmostEqual(figures["cpu_us_least"], 8)
+        self.assertAlmostEqual(figures["best_ratio"]["nginx"], 0.8)
         self.assertAlmostEqual(figures["cpu_us"], 19.5)
+
+    def test_of_the_best_round_take_a_disturbed_round_that_was_better_than_a_calm_one(self):
+        runs = [run("nginx", 1, 30), run("scrimp", 1, 90), run("scrimp", 2, 27, disturbed=True)]
+        self.assertAlmostEqual(Summary([document(*runs)]).best_ratio(self.small, "scrimp", "nginx"), 0.9)
+
+    def test_of_the_best_round_are_not_spoilt_by_one_lucky_round_of_the_other(self):
+        runs = [run("nginx", 1, 50), run("nginx", 2, 20), run("nginx", 3, 50), run("scrimp", 1, 55)]
+        self.assertAlmostEqual(Summary([document(*runs)]).best_ratio(self.small, "scrimp", "nginx"), 1.1)
 
     def test_of_half_load_are_kept_apart(self):
         runs = [run("nginx", 1, 10, p99=500), run("scrimp", 1, 9, p99=900)]
@@ -88,6 +98,25 @@ class Ratios(unittest.TestCase):
         ratio = Summary([first, second]).ratio(self.small, "scrimp", "nginx", "cpu_us")
         self.assertAlmostEqual(ratio.least, 0.7)
         self.assertAlmostEqual(ratio.most, 0.9)
+
+
+class Errors(unittest.TestCase):
+    def test_count_in_disturbed_rounds_too(self):
+        runs = [run("scrimp", 1, 9), run("scrimp", 2, 9, disturbed=True) | {"errors": 3}]
+        self.assertEqual(Summary([document(*runs)]).errors(BY_NAME["small"], "scrimp"), 3)
+
+
+class Rounds(unittest.TestCase):
+    def test_are_the_planned_ones_if_these_were_good_enough(self):
+        self.assertEqual(list(rounds(3, lambda: False)), [1, 2, 3])
+
+    def test_go_on_until_one_is_good_enough(self):
+        too_costly = iter([True, True, False])
+        self.assertEqual(list(rounds(3, lambda: next(too_costly))), [1, 2, 3, 4, 5])
+
+    def test_end_when_the_time_is_over(self):
+        clock = itertools.count(0, FURTHER_ROUNDS_SECONDS / 2)
+        self.assertEqual(list(rounds(3, lambda: True, lambda: next(clock))), [1, 2, 3, 4])
 
 
 class Report(unittest.TestCase):
