@@ -20,7 +20,7 @@ import peers as peers_module
 import tools
 from failure import Failure
 from load import Figures, Load
-from peers import Peer, Site
+from peers import Peer, Scrimp, Site
 from process import Process
 from procfs import Cpu, resident_kib, steal, worked, working
 from scenarios import Scenario
@@ -34,7 +34,9 @@ HALF = 0.5
 _WARM_UP_PATIENCE = 10
 # Seconds of load at a time.
 _WARM_UP_SLICE = 15
-# For so long a scenario gets further rounds, if the plan has a ratio to reach.
+# Runs in a row without an answer, after which a peer counts as broken and not as kept from its CPU.
+_SILENT_RUNS = 10
+# Longest time that a scenario gets for further rounds.
 FURTHER_ROUNDS_SECONDS = 150
 
 
@@ -49,7 +51,7 @@ class Plan:
     seconds: int
     later_warmup_seconds: int  # of each scenario but the first, for peers that compile as they run
     repeat_disturbed: bool  # once
-    until_ratio: float | None  # further rounds while a peer's best_ratio to the first peer is above it
+    until_ratio: float | None  # further rounds while the best_cpu_ratio of a jar to the first peer is above it
     cpus: machine.Cpus
 
     def warmup_seconds(self, peer: Peer, first: bool) -> int:
@@ -60,6 +62,14 @@ class Plan:
 
     def encrypted(self) -> bool:
         return any(scenario.protocol == "https" for scenario in self.scenarios)
+
+    def too_costly(self, scenario: Scenario, runs: list[dict]) -> bool:
+        """Whether one of our jars has yet to reach `until_ratio`."""
+        if self.until_ratio is None:
+            return False
+        summary, (first, *others) = Summary([{"runs": runs}]), self.peers_of(scenario)
+        ours = (peer for peer in others if isinstance(peer, Scrimp))
+        return any(summary.best_cpu_ratio(scenario, peer.name, first.name) > self.until_ratio for peer in ours)
 
     def estimate_seconds(self) -> int:
         """How long it takes when nothing goes wrong."""
@@ -149,18 +159,11 @@ class Bench:
             body, encrypted = origin.BODIES[scenario.path], scenario.protocol == "https"
             exchange.check(each.peer.name, each.port(scenario), scenario.path, body, encrypted)
             self.warm_up(scenario, each, first)
-        for round_ in rounds(self.plan.rounds, lambda: self._too_costly(scenario)):
+        for round_ in rounds(self.plan.rounds, lambda: self.plan.too_costly(scenario, self.runs)):
             for each in _in_turn(running, round_):
                 self._run(scenario, each, round_, None, say)
         if scenario.half_load and self.plan.half_rounds:
             self._measure_at_half(scenario, running, say)
-
-    def _too_costly(self, scenario: Scenario) -> bool:
-        if self.plan.until_ratio is None:
-            return False
-        summary = Summary([{"runs": self.runs}])
-        first, *others = (each.peer.name for each in self.of(scenario))
-        return any(summary.best_ratio(scenario, peer, first) > self.plan.until_ratio for peer in others)
 
     def warm_up(self, scenario: Scenario, running: Running, first: bool) -> None:
         """Load until the peer is what it will be in an hour: compiled, its pools full."""
@@ -188,13 +191,9 @@ class Bench:
                     self._run(scenario, each, round_, rate, say)
 
     def _run(self, scenario: Scenario, running: Running, round_: int, rate: float | None, say) -> None:
-        run = self._attempt(scenario, running, rate, round_)
-        if (run["disturbed"] and self.plan.repeat_disturbed) or not run["requests"]:
-            # The calmer of the two counts, unless it is calm because nothing was answered.
-            again = self._attempt(scenario, running, rate, round_)
-            run = min((run, again), key=lambda each: (not each["requests"], _disturbance(each)))
-        if not run["requests"]:
-            raise Failure(f"{running.peer.name} answered nothing in {scenario.title}: {running.process.last_words()}")
+        run = self._answered_attempt(scenario, running, rate, round_)
+        if run["disturbed"] and self.plan.repeat_disturbed:
+            run = min(run, self._answered_attempt(scenario, running, rate, round_), key=_disturbance)
         run.update(scenario=scenario.name, peer=running.peer.name, round=round_, rate=rate)
         self.runs.append(run)
         say(
@@ -203,6 +202,13 @@ class Bench:
             + (f"  {run['errors']} errors" if run["errors"] else "")
             + (f"  disturbed: {_disturbance(run):.0%}" if run["disturbed"] else "")
         )
+
+    def _answered_attempt(self, scenario: Scenario, running: Running, rate: float | None, seed: int) -> dict:
+        for _ in range(_SILENT_RUNS):
+            run = self._attempt(scenario, running, rate, seed)
+            if run["requests"]:
+                return run
+        raise Failure(f"{running.peer.name} answered nothing in {scenario.title}: {running.process.last_words()}")
 
     def _attempt(self, scenario: Scenario, running: Running, rate: float | None, seed: int) -> dict:
         port, seconds, proxy, cpus = running.port(scenario), self.plan.seconds, running.process, self.plan.cpus
@@ -224,7 +230,8 @@ class Bench:
         run["others"] = before.others(after, cpus.both, ours) / elapsed
         run["stolen"] = (steal(cpus.both) - stolen) / elapsed
         run["disturbed"] = _disturbance(run) > MAX_DISTURBANCE
-        run["resident_kib"] = resident[0]
+        # If this program was kept from its CPU, the load has ended before it could look.
+        run["resident_kib"] = resident[0] if resident else resident_kib(proxy.pid)
         return run
 
     def document(self) -> dict:
@@ -244,7 +251,7 @@ class Bench:
 
 
 def rounds(planned: int, too_costly: Callable[[], bool], clock: Callable[[], float] = time.monotonic) -> Iterator[int]:
-    """The numbers of the rounds: the planned ones, then further ones while they are too costly and there is time.
+    """The numbers of the rounds: the planned ones, then further ones while a proxy is too costly and there is time.
 
     No fixed warm-up makes sure that a JVM is warm: its compiler only gets the CPU time that other programs leave.
     """
@@ -284,7 +291,10 @@ def _figures(figures: Figures, before: Cpu, after: Cpu, pid: int, elapsed: float
 
 
 def _version(peer: Peer) -> str:
-    result = subprocess.run(peer.version(), capture_output=True, text=True, timeout=30)
+    try:
+        result = subprocess.run(peer.version(), capture_output=True, text=True, timeout=30)
+    except subprocess.TimeoutExpired:
+        return "unknown"  # no reason to lose the figures
     lines = (result.stdout + result.stderr).strip().splitlines()
     return lines[0] if lines else "unknown"
 
@@ -307,6 +317,6 @@ def refuse_missing(plan: Plan) -> None:
 
 
 def time_limit_seconds(plan: Plan) -> int:
-    """After which it ends itself: every run repeated, and as much again."""
+    """After which it ends itself: every run repeated and as much again, a slow start, and all further rounds."""
     further = 0 if plan.until_ratio is None else FURTHER_ROUNDS_SECONDS * len(plan.scenarios)
-    return math.ceil(plan.estimate_seconds() * 2.5) + 60 + further
+    return math.ceil(plan.estimate_seconds() * 2.5) + 60 + exchange.START_SECONDS + further

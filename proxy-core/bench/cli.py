@@ -64,8 +64,9 @@ def _parser() -> argparse.ArgumentParser:
         "--until-ratio",
         type=float,
         metavar="RATIO",
-        help=f"add rounds, for at most {FURTHER_ROUNDS_SECONDS} s a scenario, until no proxy's best round takes more "
-        "than RATIO times the CPU of the first peer's median round",
+        help=f"add rounds, for at most {FURTHER_ROUNDS_SECONDS} s a scenario, until our best round takes at most "
+        "RATIO times the CPU a request of the first peer's median round, without the JIT compiler; the exit code does "
+        "not say whether it did",
     )
     measure.add_argument("--quick", action="store_true", help="half a minute: few scenarios, little warm-up")
     measure.add_argument("--out", default="results.json", help="file for all figures (default %(default)s)")

@@ -8,7 +8,9 @@ from failure import Failure
 from process import Process
 from scenarios import HOST
 
-_START_SECONDS = 90
+START_SECONDS = 90
+# For one request to a cold JVM on a busy machine.
+_ANSWER_SECONDS = 30
 
 
 def get(port: int, path: str, encrypted: bool = False, host: str = HOST) -> tuple[int, bytes, str]:
@@ -16,9 +18,9 @@ def get(port: int, path: str, encrypted: bool = False, host: str = HOST) -> tupl
     if encrypted:
         # Everybody shows a certificate that was made a moment ago; what is tried is the answer.
         trusting = ssl._create_unverified_context()
-        connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=5, context=trusting)
+        connection = http.client.HTTPSConnection("127.0.0.1", port, timeout=_ANSWER_SECONDS, context=trusting)
     else:
-        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=5)
+        connection = http.client.HTTPConnection("127.0.0.1", port, timeout=_ANSWER_SECONDS)
     try:
         connection.request("GET", path, headers={"Host": host, "Connection": "close"})
         response = connection.getresponse()
@@ -29,7 +31,7 @@ def get(port: int, path: str, encrypted: bool = False, host: str = HOST) -> tupl
 
 def await_answer(name: str, process: Process, port: int, path: str = "/small", host: str = HOST) -> None:
     """Waits for the first 200."""
-    deadline = time.monotonic() + _START_SECONDS
+    deadline = time.monotonic() + START_SECONDS
     while time.monotonic() < deadline:
         if process.ended():
             raise Failure(f"{name} ended at once: {process.last_words()}")
@@ -39,7 +41,7 @@ def await_answer(name: str, process: Process, port: int, path: str = "/small", h
         except (OSError, http.client.HTTPException):
             pass
         time.sleep(0.01)
-    raise Failure(f"{name} did not answer 200 on port {port} within {_START_SECONDS} s: {process.last_words()}")
+    raise Failure(f"{name} did not answer 200 on port {port} within {START_SECONDS} s: {process.last_words()}")
 
 
 def await_ready(name: str, process: Process, admin_port: int) -> None:

@@ -12,7 +12,7 @@ from failure import Failure
 from scenarios import HOST, Scenario
 
 _HERE = Path(__file__).parent
-_GRACE_SECONDS = 15
+_GRACE_SECONDS = 60
 
 
 @dataclass(frozen=True)

@@ -107,9 +107,9 @@ def working(leader: int) -> dict[int, float]:
                 except OSError:
                     continue  # it ended meanwhile
                 if not re.match(r"C[12] Compiler", name):
-                    # A tick is 10 ms, and on a busy machine a run may get only a few. Not every kernel has schedstat.
-                    exact = first_line(f"/proc/{pid}/task/{thread}/schedstat").split()
-                    seconds[int(thread)] = int(exact[0]) / 1e9 if exact else sum(fields[11:13]) / _TICKS
+                    # A tick is 10 ms, and on a busy machine a run may get only a few. Not every kernel counts finer.
+                    nanoseconds = int(first_line(f"/proc/{pid}/task/{thread}/schedstat").partition(" ")[0] or 0)
+                    seconds[int(thread)] = nanoseconds / 1e9 or sum(fields[11:13]) / _TICKS
     return seconds
 
 

@@ -48,7 +48,7 @@ class Summary:
             if run["scenario"] == scenario.name and run["peer"] == peer and (run["rate"] is not None) == half
         ]
 
-    def best_ratio(self, scenario: Scenario, peer: str, other: str) -> float:
+    def best_cpu_ratio(self, scenario: Scenario, peer: str, other: str) -> float:
         """CPU a request in the peer's best round, as a multiple of the other's median; all rounds count.
 
         A cold JVM and a busy machine only add to the cost, so the best round tells what the peer can do. The other's
@@ -57,8 +57,8 @@ class Summary:
         return min(self._work_us(scenario, peer)) / statistics.median(self._work_us(scenario, other))
 
     def _work_us(self, scenario: Scenario, peer: str) -> list[float]:
-        """Without the JIT compiler, but for files of earlier versions."""
-        return [run.get("work_us", run["cpu_us"]) for run in self._all_runs(scenario, peer, False)]
+        """CPU a request in each round, without the JIT compiler."""
+        return [run["work_us"] for run in self._all_runs(scenario, peer, False)]
 
     def median(self, scenario: Scenario, peer: str, figure: str, half: bool = False) -> float | None:
         values = [run[figure] for run in self.runs(scenario, peer, half).values()]
@@ -109,7 +109,7 @@ class Summary:
         figures["half_p99"] = self.median(scenario, peer, "p99", half=True)
         for other in self.peers:
             if other != peer and self.runs(scenario, other):
-                figures.setdefault("best_ratio", {})[other] = self.best_ratio(scenario, peer, other)
+                figures.setdefault("best_cpu_ratio", {})[other] = self.best_cpu_ratio(scenario, peer, other)
             for figure in ("cpu_us", "rps"):
                 ratio = self.ratio(scenario, peer, other, figure) if other != peer else None
                 if ratio:

@@ -5,12 +5,15 @@ import os
 import threading
 import time
 import unittest
+from pathlib import Path
 
 import syscalls
 import tools
-from bench import FURTHER_ROUNDS_SECONDS, rounds
+from bench import FURTHER_ROUNDS_SECONDS, Plan, rounds
 from failure import Missing
 from load import h2load_figures
+from machine import Cpus
+from peers import Caddy, Nginx, Scrimp
 from procfs import worked, working
 from report import report
 from scenarios import BY_NAME
@@ -73,16 +76,16 @@ class Ratios(unittest.TestCase):
     def test_of_the_best_round_leave_out_what_the_compiler_took(self):
         compiling, calm = run("scrimp", 1, 30) | {"work_us": 8.0}, run("scrimp", 2, 9)
         figures = Summary([document(run("nginx", 1, 10), compiling, calm)]).document()["small"]["scrimp"]
-        self.assertAlmostEqual(figures["best_ratio"]["nginx"], 0.8)
+        self.assertAlmostEqual(figures["best_cpu_ratio"]["nginx"], 0.8)
         self.assertAlmostEqual(figures["cpu_us"], 19.5)
 
     def test_of_the_best_round_take_a_disturbed_round_that_was_better_than_a_calm_one(self):
         runs = [run("nginx", 1, 30), run("scrimp", 1, 90), run("scrimp", 2, 27, disturbed=True)]
-        self.assertAlmostEqual(Summary([document(*runs)]).best_ratio(self.small, "scrimp", "nginx"), 0.9)
+        self.assertAlmostEqual(Summary([document(*runs)]).best_cpu_ratio(self.small, "scrimp", "nginx"), 0.9)
 
     def test_of_the_best_round_are_not_spoilt_by_one_lucky_round_of_the_other(self):
         runs = [run("nginx", 1, 50), run("nginx", 2, 20), run("nginx", 3, 50), run("scrimp", 1, 55)]
-        self.assertAlmostEqual(Summary([document(*runs)]).best_ratio(self.small, "scrimp", "nginx"), 1.1)
+        self.assertAlmostEqual(Summary([document(*runs)]).best_cpu_ratio(self.small, "scrimp", "nginx"), 1.1)
 
     def test_of_half_load_are_kept_apart(self):
         runs = [run("nginx", 1, 10, p99=500), run("scrimp", 1, 9, p99=900)]
@@ -113,6 +116,13 @@ class Rounds(unittest.TestCase):
     def test_go_on_until_one_is_good_enough(self):
         too_costly = iter([True, True, False])
         self.assertEqual(list(rounds(3, lambda: next(too_costly))), [1, 2, 3, 4, 5])
+
+    def test_are_added_for_our_jar_and_not_for_another_peer(self):
+        small, peers = BY_NAME["small"], [Nginx(), Caddy(), Scrimp("scrimp", Path("a.jar"), "java", "", 1)]
+        plan = Plan(peers, [small], 1, 0, 1, 1, repeat_disturbed=False, until_ratio=2, cpus=Cpus(0, 1))
+        runs = [run("nginx", 1, 10), run("caddy", 1, 50), run("scrimp", 1, 21)]
+        self.assertTrue(plan.too_costly(small, runs))
+        self.assertFalse(plan.too_costly(small, [*runs, run("scrimp", 2, 19)]))
 
     def test_end_when_the_time_is_over(self):
         clock = itertools.count(0, FURTHER_ROUNDS_SECONDS / 2)

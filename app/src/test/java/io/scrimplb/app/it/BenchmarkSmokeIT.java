@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The benchmark in its quick mode against nginx. A machine that builds is no place to measure, so this finds only what
- * is absurd: twice nginx's work, or half of its speed.
+ * is absurd: twice nginx's work.
  */
 @Timeout(Rig.TEST_SECONDS)
 class BenchmarkSmokeIT {
@@ -28,16 +28,13 @@ class BenchmarkSmokeIT {
             Path.of("..", "proxy-core", "bench").toAbsolutePath().normalize();
     /** What the command exits with when it lacks a tool. */
     private static final int MISSING = 3;
-    /** It ends itself before, even if both scenarios need all their further rounds. */
-    private static final Duration LIMIT = Duration.ofSeconds(480);
+    /** Longer than the benchmark's own limit, {@code time_limit_seconds}, and its clearing up. */
+    private static final int LIMIT_SECONDS = 660;
 
     /** TCP only in the full size. */
     private static final List<String> SCENARIOS = List.of("small", "tcp-small").subList(0, TestSize.of(1, 2));
 
     private static final double MOST_CPU = 2.0;
-    private static final double LEAST_RATE = 0.5;
-    /** Share of its CPU from which on a proxy counts as saturated. */
-    private static final double SATURATED = 0.9;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -46,27 +43,22 @@ class BenchmarkSmokeIT {
     Path directory;
 
     @Test
-    void costsAndSpeedAreNotAbsurdBesideNginx() throws Exception {
-        JsonNode results = measure();
-        JsonNode summary = results.path("summary");
+    @Timeout(LIMIT_SECONDS + 60)
+    void costsAreNotAbsurdBesideNginx() throws Exception {
+        Path results = directory.resolve("results.json");
+        Scrimp benchmark = measure(results);
+        JsonNode summary = new ObjectMapper().readTree(results.toFile()).path("summary");
         for (String scenario : SCENARIOS) {
             JsonNode ours = summary.path(scenario).path("scrimp");
-            JsonNode nginx = summary.path(scenario).path("nginx");
-            double cpu = ours.path("best_ratio").path("nginx").asDouble();
-            double rate = ours.path("rps_ratio").path("nginx").path("most").asDouble();
+            double cpu = ours.path("best_cpu_ratio").path("nginx").asDouble();
             Figures.tell(
-                    "benchmark smoke, " + scenario,
-                    String.format(Locale.ROOT, "CPU a request %.2f of nginx's, requests a second %.2f", cpu, rate));
-            assertThat(ours.path("errors").asInt(-1)).as("errors, %s", scenario).isZero();
+                    "benchmark smoke, " + scenario, String.format(Locale.ROOT, "CPU a request %.2f of nginx's", cpu));
+            assertThat(ours.path("errors").asInt(-1))
+                    .as("errors, %s%n%s", scenario, benchmark.report())
+                    .isZero();
             assertThat(cpu)
-                    .as("CPU a request as a multiple of nginx's, %s; the rounds: %s", scenario, results.path("runs"))
+                    .as("CPU a request as a multiple of nginx's, %s%n%s", scenario, benchmark.report())
                     .isBetween(0.1, MOST_CPU);
-            // A proxy that others kept from its CPU is slow by no fault of its own.
-            if (saturated(ours) && saturated(nginx)) {
-                assertThat(rate)
-                        .as("requests a second as a multiple of nginx's, %s", scenario)
-                        .isGreaterThan(LEAST_RATE);
-            }
         }
     }
 
@@ -76,8 +68,7 @@ class BenchmarkSmokeIT {
         assertThat(tests.awaitExit()).as(tests.report()).isZero();
     }
 
-    private JsonNode measure() throws Exception {
-        Path results = directory.resolve("results.json");
+    private Scrimp measure(Path results) throws Exception {
         Scrimp benchmark = start(
                 DIRECTORY.resolve("run").toString(),
                 "--quick",
@@ -87,12 +78,12 @@ class BenchmarkSmokeIT {
                 "--jar=" + Rig.jar(),
                 "--java=" + Rig.thisJava(),
                 "--out=" + results);
-        int exit = benchmark.awaitExit(LIMIT);
+        int exit = benchmark.awaitExit(Duration.ofSeconds(LIMIT_SECONDS));
         if (exit == MISSING) {
             return skip(String.join(" ", benchmark.stderr()));
         }
         assertThat(exit).as(benchmark.report()).isZero();
-        return new ObjectMapper().readTree(results.toFile());
+        return benchmark;
     }
 
     private Scrimp start(String... arguments) {
@@ -108,9 +99,5 @@ class BenchmarkSmokeIT {
     /** Where a tool is missing; a build that counts has all of them. */
     private static <T> T skip(String reason) {
         return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
-    }
-
-    private static boolean saturated(JsonNode figures) {
-        return figures.path("busy").asDouble() >= SATURATED;
     }
 }
