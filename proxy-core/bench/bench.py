@@ -193,7 +193,7 @@ class Bench:
     def _run(self, scenario: Scenario, running: Running, round_: int, rate: float | None, say) -> None:
         run = self._answered_attempt(scenario, running, rate, round_)
         if run["disturbed"] and self.plan.repeat_disturbed:
-            run = min(run, self._answered_attempt(scenario, running, rate, round_), key=_disturbance)
+            run = calmer(run, self._answered_attempt(scenario, running, rate, round_))
         run.update(scenario=scenario.name, peer=running.peer.name, round=round_, rate=rate)
         self.runs.append(run)
         say(
@@ -266,6 +266,11 @@ def rounds(planned: int, too_costly: Callable[[], bool], clock: Callable[[], flo
 def _in_turn(running: list[Running], round_: int) -> list[Running]:
     """A B C, then C B A: what drifts with time drifts for all."""
     return running if round_ % 2 else running[::-1]
+
+
+def calmer(first: dict, second: dict) -> dict:
+    """The less disturbed of two attempts, with the failed requests of both."""
+    return min(first, second, key=_disturbance) | {"errors": first["errors"] + second["errors"]}
 
 
 def _disturbance(run: dict) -> float:

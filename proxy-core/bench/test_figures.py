@@ -9,7 +9,7 @@ from pathlib import Path
 
 import syscalls
 import tools
-from bench import FURTHER_ROUNDS_SECONDS, Plan, rounds
+from bench import FURTHER_ROUNDS_SECONDS, Plan, calmer, rounds
 from failure import Missing
 from load import h2load_figures
 from machine import Cpus
@@ -107,6 +107,11 @@ class Errors(unittest.TestCase):
     def test_count_in_disturbed_rounds_too(self):
         runs = [run("scrimp", 1, 9), run("scrimp", 2, 9, disturbed=True) | {"errors": 3}]
         self.assertEqual(Summary([document(*runs)]).errors(BY_NAME["small"], "scrimp"), 3)
+
+    def test_count_in_an_attempt_that_was_repeated(self):
+        first = run("scrimp", 1, 20) | {"others": 0.3, "stolen": 0, "errors": 3}
+        second = run("scrimp", 1, 9) | {"others": 0, "stolen": 0, "errors": 1}
+        self.assertEqual(calmer(first, second), second | {"errors": 4})
 
 
 class Rounds(unittest.TestCase):
