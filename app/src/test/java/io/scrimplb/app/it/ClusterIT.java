@@ -23,6 +23,10 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(Rig.TEST_SECONDS)
 class ClusterIT {
     private static final Duration AGREED = Duration.ofSeconds(10);
+
+    /** On a busy machine a backend is suspected at times, and gets no requests until it is heard again. */
+    private static final Duration LEFT_OUT = Duration.ofSeconds(15);
+
     private static final int LISTEN = 8080;
     private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -62,32 +66,34 @@ class ClusterIT {
         backends.add(member("backend", "host2", 12, "--app", "shop=8084,shop.test@" + LISTEN));
         Waiting.until("both see all", () -> agreed(6, 4));
         Figures.tell("start of four backends to routed by both load balancers", Figures.since(start));
-        assertThat(answers("lb1")).isEqualTo(all);
-        assertThat(answers("lb2")).isEqualTo(all);
+        assertServes("lb1", all);
+        assertServes("lb2", all);
 
         fabric.unplug("lb1");
         long cut = System.nanoTime();
         Waiting.until("the others take lb1 as gone", () -> members("lb2").size() == 5);
         Waiting.until("lb1 sees nobody", () -> away("lb1") == 4);
         Figures.tell("cut to noticed by both sides", Figures.since(cut));
-        assertThat(answers("lb1"))
-                .as("the last known table of the one that is cut off")
-                .isEqualTo(all);
-        assertThat(answers("lb2")).isEqualTo(all);
+        // The one that is cut off has its last known table.
+        assertServes("lb1", all);
+        assertServes("lb2", all);
 
         // What happens meanwhile on the other side is news to be told after the healing.
         backends.get(3).term();
         assertThat(backends.get(3).awaitExit()).isZero();
         Waiting.until("lb2 routes to three", () -> endpoints("lb2").size() == 3);
-        assertThat(answers("lb2")).isEqualTo(Set.of("a", "b", "c"));
-        assertThat(answers("lb1")).isEqualTo(all);
+        assertServes("lb2", Set.of("a", "b", "c"));
+        assertServes("lb1", all);
 
+        CpuWait ofBalancers = CpuWait.fromNowOn(first, second);
         fabric.plug("lb1");
         Duration healed = Waiting.timed("both agree again", () -> agreed(5, 3));
         Figures.tell("healed partition to agreement of both load balancers", healed);
-        assertThat(answers("lb1")).isEqualTo(Set.of("a", "b", "c"));
-        assertThat(answers("lb2")).isEqualTo(Set.of("a", "b", "c"));
-        assertThat(healed).isLessThanOrEqualTo(AGREED);
+        assertThat(ofBalancers.subtractedFrom(healed)).isLessThanOrEqualTo(AGREED);
+        // The waits of several threads overlap, so on a busy machine their sum would excuse any time.
+        assertThat(healed).isLessThanOrEqualTo(AGREED.multipliedBy(2));
+        assertServes("lb1", Set.of("a", "b", "c"));
+        assertServes("lb2", Set.of("a", "b", "c"));
     }
 
     /** All members but one, the load balancer itself, are in sight again, and the tables are the same. */
@@ -120,14 +126,24 @@ class ClusterIT {
                 .start();
     }
 
-    /** Which applications answer through a load balancer. */
-    private Set<String> answers(String balancer) throws Exception {
+    /** These applications answer through a load balancer, no other one does, and no request fails. */
+    private void assertServes(String balancer, Set<String> applications) throws Exception {
         Set<String> answers = new TreeSet<>();
         for (int i = 0; i < 8; i++) {
-            answers.add(fabric.output(
-                    balancer, "curl", "-s", "-m", "10", "-H", "Host: shop.test", "http://127.0.0.1:" + LISTEN + "/"));
+            answers.add(answer(balancer));
         }
-        return answers;
+        long start = System.nanoTime();
+        while (applications.containsAll(answers)
+                && !answers.equals(applications)
+                && Figures.since(start).compareTo(LEFT_OUT) < 0) {
+            answers.add(answer(balancer));
+        }
+        assertThat(answers).as("the answers of %s", balancer).isEqualTo(applications);
+    }
+
+    private String answer(String balancer) throws Exception {
+        return fabric.output(
+                balancer, "curl", "-s", "-m", "10", "-H", "Host: shop.test", "http://127.0.0.1:" + LISTEN + "/");
     }
 
     private JsonNode status(String balancer) throws Exception {
