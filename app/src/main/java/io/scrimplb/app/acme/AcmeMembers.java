@@ -23,11 +23,17 @@ final class AcmeMembers {
     /** How long to wait for a load balancer that may not take part, because of its version or configuration. */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
+    /** How long to wait for the certificates of one that takes part. */
+    static final Duration PATIENCE_WITH_PARTICIPANTS = Duration.ofSeconds(30);
+
     /**
      * Between greetings that are not answered. A greeting is lost if the other load balancer has not seen this one join
      * yet.
      */
     private static final Duration RETRY = Duration.ofMillis(500);
+
+    /** The same after {@link #PATIENCE}. The other one is probably busy, and each answer costs it much. */
+    private static final Duration LATE_RETRY = Duration.ofSeconds(2);
 
     /** Between greetings of a load balancer that has sent everything, in case a message was lost. */
     private static final Duration REPEAT = Duration.ofMinutes(1);
@@ -56,11 +62,18 @@ final class AcmeMembers {
         private boolean isUnknown(Instant now) {
             return key == null && !isTooLate(now);
         }
+
+        private boolean isAwaited(Instant now) {
+            return !complete && now.isBefore(since.plus(key == null ? PATIENCE : PATIENCE_WITH_PARTICIPANTS));
+        }
     }
 
     private final Map<String, Other> others = new LinkedHashMap<>();
     private List<String> order = List.of();
     private String self = "";
+
+    /** The last one that left while it was awaited, until it has answered after all. */
+    private @Nullable String missed;
 
     /**
      * The membership changed.
@@ -73,6 +86,7 @@ final class AcmeMembers {
         self = own;
         List<String> gone = new ArrayList<>(others.keySet());
         gone.removeAll(loadBalancers);
+        awaited(now).stream().filter(gone::contains).forEach(id -> missed = id);
         others.keySet().removeAll(gone);
         for (String id : loadBalancers) {
             if (!id.equals(own)) {
@@ -122,7 +136,8 @@ final class AcmeMembers {
     List<String> toGreet(Instant now) {
         List<String> due = new ArrayList<>();
         others.forEach((id, other) -> {
-            Duration pause = other.complete || other.isTooLate(now) ? REPEAT : RETRY;
+            Duration retry = other.isTooLate(now) ? LATE_RETRY : RETRY;
+            Duration pause = other.isAwaited(now) ? retry : REPEAT;
             if (other.greeted == null || !now.isBefore(other.greeted.plus(pause))) {
                 other.greeted = now;
                 due.add(id);
@@ -168,6 +183,9 @@ final class AcmeMembers {
         }
         boolean again = more && other.useful;
         other.complete |= !more;
+        if (other.complete && id.equals(missed)) {
+            missed = null;
+        }
         other.useful = false;
         return again;
     }
@@ -209,7 +227,12 @@ final class AcmeMembers {
 
     /** Load balancers that may still send certificates. */
     List<String> awaited(Instant now) {
-        return ids(other -> !other.complete && !other.isTooLate(now));
+        return ids(other -> other.isAwaited(now));
+    }
+
+    /** Whether one left before it had sent everything. It may come back: a busy member is taken for gone at times. */
+    boolean missesOne() {
+        return missed != null;
     }
 
     private List<String> ids(Predicate<Other> which) {

@@ -22,7 +22,6 @@ import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,20 +54,13 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
     /** One thread more for renewal information, and one for checks. */
     private final AcmeThreads threads = new AcmeThreads(CertificateOrders.AT_ONCE + 2);
 
-    /** The start, and then the first view: the others cannot send their certificates before it. */
-    private volatile long waitingSinceNanos = System.nanoTime();
-
-    private final AtomicBoolean viewed = new AtomicBoolean();
+    private final CertificateWait wait = new CertificateWait(System::nanoTime);
 
     /** Only for the event thread. */
     private final ClockSteps clockSteps;
 
     private volatile Notes messenger = Notes.NONE;
 
-    /** Load balancers that may still send certificates. Not empty before the first view. */
-    private volatile List<String> awaited = List.of("");
-
-    private volatile boolean ready;
     private volatile List<Problem> problems = List.of();
     private Set<InetAddress> clusterAddresses = Set.of();
     private Instant tidied = Instant.EPOCH;
@@ -105,9 +97,17 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
             AcmeSettings settings, CertificateRegistry registry, MeterRegistry meters, Clock clock) {
         AcmeService service = new AcmeService(settings, registry, meters, clock);
         service.state.load();
+        if (!service.state.certificates().validHosts(clock.instant()).isEmpty()) {
+            service.wait.shorten();
+        }
         service.publisher.refresh();
         service.threads.repeat(TICK, service::tick);
         return service;
+    }
+
+    /** This process takes the clients of another one, which had no other certificates than those on the disk. */
+    public void replacesAnother() {
+        wait.shorten();
     }
 
     /** Has to be called after joining the cluster. */
@@ -118,9 +118,7 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
     /** Members joined or left the cluster. */
     @Override
     public void viewChanged(ClusterView view) {
-        if (!viewed.getAndSet(true)) {
-            waitingSinceNanos = System.nanoTime();
-        }
+        wait.joined();
         List<Member> loadBalancers = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .toList();
@@ -164,17 +162,12 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
 
     /**
      * Why clients should not be sent here yet; empty if they can be. This load balancer is ready when all others have
-     * sent their certificates, and after ten seconds in any case. Then it stays ready.
+     * sent their certificates, and after the limit of {@link CertificateWait} in any case. Then it stays ready.
      */
     public List<String> notReady() {
-        if (ready) {
-            return List.of();
-        }
-        if (awaited.isEmpty() || System.nanoTime() - waitingSinceNanos >= AcmeMembers.PATIENCE.toNanos()) {
-            ready = true;
-            return List.of();
-        }
-        return List.of("certificates are still being fetched from the other load balancers");
+        return wait.tryToEnd()
+                ? List.of()
+                : List.of("certificates are still being fetched from the other load balancers");
     }
 
     /** Orders a new certificate before its time, or a missing one without a pause. Blocks for a moment. */
@@ -211,11 +204,13 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
     /** Publishes the received certificates before this load balancer counts as ready. */
     private void updateAwaited() {
         boolean viewed = !state.members().self().isEmpty();
-        List<String> now = viewed ? state.members().awaited(state.now()) : List.of("");
-        if (now.isEmpty() && !awaited.isEmpty()) {
+        boolean anyone = !viewed
+                || !state.members().awaited(state.now()).isEmpty()
+                || (state.members().missesOne() && !wait.isShortened());
+        if (!anyone && wait.isAwaiting()) {
             publisher.refreshIfStale();
         }
-        awaited = now;
+        wait.awaiting(anyone);
     }
 
     /** A problem that was there before keeps its time. */

@@ -56,6 +56,9 @@ public final class LoadBalancer implements RunningRole {
     /** From the start: automatic certificates cannot change without a restart. */
     private final TlsConfig startedTls;
 
+    /** Then it has to get ready before the other process gives up waiting for it. */
+    private final boolean replacesAnother;
+
     private final Metrics metrics = new Metrics();
     private final RequestLogs requestLogs;
     private final ProxyServer proxy;
@@ -79,6 +82,7 @@ public final class LoadBalancer implements RunningRole {
     private LoadBalancer(LoadedConfig loaded, ListenDefaults listen, Inheritance inheritance) {
         this.startedTls = loaded.config().loadBalancer().tls();
         this.listen = listen;
+        this.replacesAnother = !inheritance.equals(Inheritance.NONE);
         StateDirectory state = new StateDirectory(ConfigMapper.state(startedTls));
         MissingCertificates missingCertificates =
                 new MissingCertificates(certificates, startedTls.acme().isPresent(), Clock.systemUTC());
@@ -165,6 +169,10 @@ public final class LoadBalancer implements RunningRole {
                 new AdminSources(readiness::notReady, metrics::scrape, StatusJson.of(this::adminStatus), resources()));
         // The cluster port first, so that no client is accepted if it is in use.
         acme = AutomaticCertificates.start(startedTls, certificates, metrics);
+        if (replacesAnother) {
+            readiness.replacesAnother();
+            acme.ifPresent(AcmeService::replacesAnother);
+        }
         List<MembershipEvents> parts = new ArrayList<>(routing.parts());
         parts.addAll(List.of(store, doctor.outside()));
         parts.addAll(fleet.parts());

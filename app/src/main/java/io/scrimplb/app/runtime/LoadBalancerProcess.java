@@ -32,7 +32,7 @@ import org.slf4j.LoggerFactory;
  * package {@link io.scrimplb.app.handover}.
  */
 public final class LoadBalancerProcess implements ReplaceableProcess {
-    /** Longer than a load balancer waits for its backends and certificates. */
+    /** Longer than a process that replaces another one waits for its backends and certificates. */
     private static final Duration GETTING_READY = Duration.ofSeconds(15);
 
     /** The same if the one before was not ready either, for example because a port was taken: time to find the backends. */

@@ -8,11 +8,14 @@ import java.util.function.Supplier;
 
 /** Whether a load balancer is ready for clients. Thread-safe. */
 final class Readiness {
-    /** After its start or a later join, a load balancer waits at most this long for the answers of all backends. */
+    /** Once it has something to serve, a load balancer waits at most this long for the answers of the other backends. */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-    /** The same while it serves nothing: clients would only get errors. Shorter than {@code --replace} waits for it. */
-    static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(10);
+    /** How long it waits for a first answer. Clients would only get errors, so this is only for a backend that never answers. */
+    static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    /** The same for a process that replaces another one. Shorter than {@code --replace} waits for it. */
+    static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final BooleanSupplier inNoCluster;
     private final BooleanSupplier answered;
@@ -20,7 +23,9 @@ final class Readiness {
     private final Supplier<List<String>> certificates;
     private final Supplier<List<String>> obstacles;
     private final LongSupplier nanoTime;
+    private volatile long limitWithoutRoutesNanos = SETTLE_WITHOUT_ROUTES_NANOS;
     private volatile long askingSinceNanos;
+    private volatile long servingSinceNanos;
     private volatile boolean started;
     private volatile boolean settled;
     private volatile boolean certified;
@@ -49,15 +54,26 @@ final class Readiness {
         this.nanoTime = nanoTime;
     }
 
+    /** This process takes the clients of another one. */
+    void replacesAnother() {
+        limitWithoutRoutesNanos = SETTLE_WHILE_REPLACING_NANOS;
+    }
+
     /** The start is complete. */
     void started() {
-        askingSinceNanos = nanoTime.getAsLong();
+        beginToAsk();
         started = true;
     }
 
     /** It has found its cluster, perhaps long after the start. Only from now on can backends answer. */
     void joined() {
-        askingSinceNanos = nanoTime.getAsLong();
+        beginToAsk();
+    }
+
+    private void beginToAsk() {
+        long now = nanoTime.getAsLong();
+        askingSinceNanos = now;
+        servingSinceNanos = now;
     }
 
     /** No new clients are accepted from now on. */
@@ -79,7 +95,7 @@ final class Readiness {
         }
         if (inNoCluster.getAsBoolean()) {
             // The next call may come after the join, but before joined().
-            askingSinceNanos = nanoTime.getAsLong();
+            beginToAsk();
             return List.of("in no cluster yet");
         }
         // Stays true: a backend that joins later does not make the load balancer unready.
@@ -99,7 +115,12 @@ final class Readiness {
     }
 
     private boolean hasAskedLongEnough() {
-        long limit = serves.getAsBoolean() ? SETTLE_NANOS : SETTLE_WITHOUT_ROUTES_NANOS;
-        return nanoTime.getAsLong() - askingSinceNanos > limit;
+        long now = nanoTime.getAsLong();
+        if (serves.getAsBoolean()) {
+            return now - servingSinceNanos > SETTLE_NANOS;
+        }
+        // If the first answer is late, the others are late too, and get their time after it.
+        servingSinceNanos = now;
+        return now - askingSinceNanos > limitWithoutRoutesNanos;
     }
 }

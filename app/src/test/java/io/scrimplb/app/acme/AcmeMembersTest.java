@@ -99,6 +99,43 @@ class AcmeMembersTest {
     }
 
     @Test
+    void aParticipantIsAwaitedAndGreetedForLonger() {
+        AcmeMembers members = new AcmeMembers();
+        members.view(List.of("slow", "self"), "self", NOW);
+        members.greeted("slow", EcKeysOnce.PUBLIC, Set.of());
+        members.toGreet(LATER);
+
+        assertThat(members.awaited(LATER)).containsExactly("slow");
+        assertThat(members.toGreet(LATER.plusSeconds(2))).containsExactly("slow");
+        Instant end = NOW.plus(AcmeMembers.PATIENCE_WITH_PARTICIPANTS);
+        assertThat(members.awaited(end)).isEmpty();
+        assertThat(members.toGreet(end)).isEmpty();
+    }
+
+    @Test
+    void aLoadBalancerThatLeavesBeforeItHasAnsweredIsMissedUntilItAnswers() {
+        AcmeMembers members = new AcmeMembers();
+        members.view(List.of("a", "self", "new"), "self", NOW);
+        members.view(List.of("self", "new"), "self", NOW);
+        members.answered("new", false);
+
+        assertThat(members.missesOne()).isTrue();
+        members.view(List.of("self", "new", "a"), "self", LATER);
+        members.answered("a", false);
+        members.view(List.of("self"), "self", LATER);
+        assertThat(members.missesOne()).isFalse();
+    }
+
+    @Test
+    void aLoadBalancerThatTookNoPartIsNotMissed() {
+        AcmeMembers members = new AcmeMembers();
+        members.view(List.of("old", "self"), "self", NOW);
+        members.view(List.of("self"), "self", LATER);
+
+        assertThat(members.missesOne()).isFalse();
+    }
+
+    @Test
     void aLoadBalancerThatComesBackStartsAgain() {
         AcmeMembers members = new AcmeMembers();
         members.view(List.of("a", "self"), "self", NOW);

@@ -7,6 +7,7 @@ import java.io.InputStreamReader;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Hashtable;
@@ -119,8 +120,14 @@ final class ResolvingClient {
             String request = "GET / HTTP/1.1\r\nHost: shop.test\r\nConnection: close\r\n\r\n";
             socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
             String response = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            count(response.startsWith("HTTP/1.1 200") ? "from " + address : "failed");
+            if (response.startsWith("HTTP/1.1 200")) {
+                count("from " + address);
+            } else {
+                System.err.println(Instant.now() + " " + address + " answers " + response.replace("\r\n", " "));
+                count("failed");
+            }
         } catch (IOException e) {
+            System.err.println(Instant.now() + " " + address + ": " + e);
             count(connected ? "failed" : "tried another address");
         }
         return connected;

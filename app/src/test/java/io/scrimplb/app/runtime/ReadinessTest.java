@@ -3,6 +3,7 @@ package io.scrimplb.app.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class ReadinessTest {
@@ -41,6 +42,30 @@ class ReadinessTest {
         serves = false;
         readiness.started();
         nanos += Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
+        assertWaitsFor("still being asked");
+        nanos++;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
+    @Test
+    void aProcessThatReplacesAnotherWaitsLess() {
+        serves = false;
+        readiness.replacesAnother();
+        readiness.started();
+        nanos += Readiness.SETTLE_WHILE_REPLACING_NANOS;
+        assertWaitsFor("still being asked");
+        nanos++;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
+    @Test
+    void afterALateFirstAnswerTheOtherBackendsStillGetTheirTime() {
+        serves = false;
+        readiness.started();
+        nanos += TimeUnit.SECONDS.toNanos(20);
+        assertWaitsFor("still being asked");
+        serves = true;
+        nanos += Readiness.SETTLE_NANOS;
         assertWaitsFor("still being asked");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
