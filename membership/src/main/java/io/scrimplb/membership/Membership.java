@@ -14,6 +14,14 @@ public interface Membership extends Notes, AutoCloseable {
     boolean joined();
 
     /**
+     * Why there may be other members although this one sees none: the seeds have never been read, or a seed neither refuses nor
+     * rejects it. A load balancer founds a cluster in spite of that. Says nothing useful while the view has other members. Does not block.
+     *
+     * @return one line for the operator; empty if no seed can lead to a member of this cluster
+     */
+    Optional<String> whyIsolated();
+
+    /**
      * Runs a task as soon as {@link #joined} is true: at once if it is already, else on a thread of the membership,
      * which the task must not block for long.
      */

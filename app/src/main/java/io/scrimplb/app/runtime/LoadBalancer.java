@@ -103,6 +103,7 @@ public final class LoadBalancer implements RunningRole {
         CertificateDelivery delivery = new CertificateDelivery(control);
         this.readiness = new Readiness(
                 this::inNoCluster,
+                this::isolation,
                 () -> control.status().settled(),
                 () -> control.status().registry().served() > 0,
                 () -> delivery.notReady(acme),
@@ -378,7 +379,18 @@ public final class LoadBalancer implements RunningRole {
     }
 
     private boolean inNoCluster() {
-        return cluster.isSearching() && !control.status().registry().hasEndpoints() && !config.hasStaticBackends();
+        return cluster.isSearching() && needsCluster();
+    }
+
+    private Optional<String> isolation() {
+        // The members as the registry knows them: it must have heard of a merge before it is asked whether it is
+        // settled.
+        boolean alone = control.status().registry().members().size() <= 1;
+        return alone && needsCluster() ? cluster.membership().flatMap(Membership::whyIsolated) : Optional.empty();
+    }
+
+    private boolean needsCluster() {
+        return !control.status().registry().hasEndpoints() && !config.hasStaticBackends();
     }
 
     private List<String> cannotServe() {

@@ -199,6 +199,11 @@ final class MovingMembership implements Membership {
     }
 
     @Override
+    public Optional<String> whyIsolated() {
+        return current.whyIsolated();
+    }
+
+    @Override
     public void whenJoined(Runnable task) {
         Once once = new Once(task);
         whenJoined.add(once);

@@ -1,6 +1,7 @@
 package io.scrimplb.app.runtime;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -18,6 +19,7 @@ final class Readiness {
     static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final BooleanSupplier inNoCluster;
+    private final Supplier<Optional<String>> isolation;
     private final BooleanSupplier answered;
     private final BooleanSupplier serves;
     private final Supplier<List<String>> certificates;
@@ -33,6 +35,7 @@ final class Readiness {
 
     /**
      * @param inNoCluster whether it needs a cluster to have anything to route, and is in none
+     * @param isolation why it may have missed its cluster; empty if it has found another member, or has something to route
      * @param answered whether all backends have announced their applications
      * @param serves whether any application has a route and an endpoint
      * @param certificates reasons why clients do not get the right certificates yet
@@ -41,12 +44,14 @@ final class Readiness {
      */
     Readiness(
             BooleanSupplier inNoCluster,
+            Supplier<Optional<String>> isolation,
             BooleanSupplier answered,
             BooleanSupplier serves,
             Supplier<List<String>> certificates,
             Supplier<List<String>> obstacles,
             LongSupplier nanoTime) {
         this.inNoCluster = inNoCluster;
+        this.isolation = isolation;
         this.answered = answered;
         this.serves = serves;
         this.certificates = certificates;
@@ -97,6 +102,12 @@ final class Readiness {
             // The next call may come after the join, but before joined().
             beginToAsk();
             return List.of("in no cluster yet");
+        }
+        // First, because all backends have answered in a cluster that has none.
+        Optional<String> isolated = settled ? Optional.empty() : isolation.get();
+        if (isolated.isPresent()) {
+            beginToAsk();
+            return List.of("nothing to serve, and " + isolated.get());
         }
         // Stays true: a backend that joins later does not make the load balancer unready.
         settled = settled || answered.getAsBoolean() || hasAskedLongEnough();

@@ -38,19 +38,7 @@ class SecondBalancerIT {
         Scrimp two = balancer("two");
         one.awaitLog("load balancer ready");
         two.awaitLog("load balancer ready");
-        rig.scrimp(
-                        "backend",
-                        "--join",
-                        fabric.address(1),
-                        "--join",
-                        fabric.address(2),
-                        "--app",
-                        "blog=8081,blog.example.com",
-                        "--app",
-                        "db=8082/tcp@8500")
-                .under(fabric.on("blog"))
-                .in(empty)
-                .start();
+        backend("blog");
         Waiting.until("both serve both applications", () -> serves("one") && serves("two"));
         Waiting.until("they are one cluster", () -> balancersSeenBy("two").equals(addresses()));
 
@@ -64,6 +52,46 @@ class SecondBalancerIT {
         balancer("one").awaitLog("load balancer ready");
         Waiting.until("the first serves again", () -> serves("one"));
         Waiting.until("they are one cluster again", () -> balancersSeenBy("one").equals(addresses()));
+    }
+
+    @Test
+    void aNewLoadBalancerThatCannotReachTheOtherIsNotReadyUntilItServes() throws Exception {
+        fabric = rig.closing(Fabric.createOrSkip());
+        fabric.host("one", 1);
+        fabric.host("two", 2);
+        rig.applications(fabric, "one", "hello=8081", "rows=8082");
+        fabric.isolate("two");
+        balancer("one");
+        backend("one");
+        balancer("two").awaitLog("load balancer ready");
+
+        assertThat(readiness("two")).contains("nothing to serve", "not found at the seed " + fabric.address(1));
+        Waiting.until("the one with a backend is ready", () -> readiness("one").endsWith("200"));
+
+        fabric.reconnect("two");
+        Waiting.until("the new one is ready", () -> readiness("two").endsWith("200"));
+        assertThat(serves("two")).isTrue();
+    }
+
+    /** The body, then the status. */
+    private String readiness(String host) throws Exception {
+        return get(host, "-w", "%{http_code}", "http://127.0.0.1:9494/readyz");
+    }
+
+    private void backend(String host) throws IOException {
+        rig.scrimp(
+                        "backend",
+                        "--join",
+                        fabric.address(1),
+                        "--join",
+                        fabric.address(2),
+                        "--app",
+                        "blog=8081,blog.example.com",
+                        "--app",
+                        "db=8082/tcp@8500")
+                .under(fabric.on(host))
+                .in(empty)
+                .start();
     }
 
     private Scrimp balancer(String host) throws IOException {

@@ -19,6 +19,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -111,6 +112,11 @@ class BackendStatusTest {
             @Override
             public boolean joined() {
                 return true;
+            }
+
+            @Override
+            public Optional<String> whyIsolated() {
+                return Optional.empty();
             }
 
             @Override

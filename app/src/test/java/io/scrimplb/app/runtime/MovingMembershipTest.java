@@ -70,6 +70,11 @@ class MovingMembershipTest {
         }
 
         @Override
+        public Optional<String> whyIsolated() {
+            return Optional.empty();
+        }
+
+        @Override
         public void announce(Announcement announcement) {}
 
         @Override

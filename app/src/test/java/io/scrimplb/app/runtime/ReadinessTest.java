@@ -3,18 +3,26 @@ package io.scrimplb.app.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class ReadinessTest {
     private long nanos = -1_000;
     private boolean inNoCluster;
+    private Optional<String> isolation = Optional.empty();
     private boolean answered;
     private boolean serves = true;
     private List<String> certificates = List.of();
     private List<String> listeners = List.of();
     private final Readiness readiness = new Readiness(
-            () -> inNoCluster, () -> answered, () -> serves, () -> certificates, () -> listeners, () -> nanos);
+            () -> inNoCluster,
+            () -> isolation,
+            () -> answered,
+            () -> serves,
+            () -> certificates,
+            () -> listeners,
+            () -> nanos);
 
     private void assertWaitsFor(String what) {
         assertThat(readiness.notReady()).singleElement().asString().contains(what);
@@ -92,6 +100,31 @@ class ReadinessTest {
         assertWaitsFor("in no cluster");
         inNoCluster = false;
         assertWaitsFor("still being asked");
+    }
+
+    @Test
+    void oneThatMayHaveMissedItsClusterWaitsForItAndThenForTheBackends() {
+        isolation = Optional.of("a seed does not answer");
+        answered = true;
+        serves = false;
+        readiness.started();
+        nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
+        assertWaitsFor("a seed does not answer");
+
+        isolation = Optional.empty();
+        answered = false;
+        assertWaitsFor("still being asked");
+        answered = true;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
+    @Test
+    void aSeedThatFallsSilentLaterDoesNotMakeItUnready() {
+        answered = true;
+        readiness.started();
+        assertThat(readiness.notReady()).isEmpty();
+        isolation = Optional.of("a seed does not answer");
+        assertThat(readiness.notReady()).isEmpty();
     }
 
     @Test

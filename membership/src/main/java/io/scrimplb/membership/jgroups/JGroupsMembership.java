@@ -197,6 +197,11 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
+    public Optional<String> whyIsolated() {
+        return diagnosis.whyIsolated(seedReader.seeds());
+    }
+
+    @Override
     public void whenJoined(Runnable task) {
         joined.thenRun(task).exceptionally(fault -> {
             LOG.error("a task that waited for the cluster failed", fault);

@@ -31,6 +31,7 @@ final class SeedDiagnosis {
     private static final long NO_CLUSTER_NANOS = TimeUnit.SECONDS.toNanos(15);
 
     private static final String NAME_UNKNOWN = "its name is unknown; check the spelling, and the DNS of this machine";
+    private static final String SILENT = "no answer; check the address, and the firewalls on the way";
 
     private final String clusterName;
     private final Role role;
@@ -85,6 +86,20 @@ final class SeedDiagnosis {
         searching = false;
     }
 
+    /** See {@link io.scrimplb.membership.Membership#whyIsolated}. */
+    Optional<String> whyIsolated(ResolvedSeeds seeds) {
+        if (!seeds.read()) {
+            return Optional.of("the seeds cannot be read; see the log");
+        }
+        // An unknown name does not count: some name servers list a load balancer only once it is ready.
+        List<String> at = seeds.bySeed().entrySet().stream()
+                .filter(seed -> seed.getValue().stream()
+                        .anyMatch(address -> resultOf(address).outcome().mayBeAMember()))
+                .map(Map.Entry::getKey)
+                .toList();
+        return at.isEmpty() ? Optional.empty() : Optional.of(notFound(at, SILENT));
+    }
+
     private void diagnose(ResolvedSeeds seeds, long searchedNanos) {
         logged.keySet().retainAll(seeds.bySeed().keySet());
         Map<String, List<String>> news = new LinkedHashMap<>();
@@ -97,18 +112,26 @@ final class SeedDiagnosis {
             }
         }
         news.forEach((cause, at) -> {
-            String message = "the cluster '" + clusterName + "' is not found at the seed"
-                    + (at.size() == 1 ? " " : "s ") + String.join(", ", at) + ": " + cause + "; still trying";
+            String message = notFound(at, cause) + "; still trying";
             LOG.warn(message);
             trouble.accept(message);
         });
+    }
+
+    private String notFound(List<String> seeds, String cause) {
+        return "the cluster '" + clusterName + "' is not found at the seed" + (seeds.size() == 1 ? " " : "s ")
+                + String.join(", ", seeds) + ": " + cause;
+    }
+
+    private DialResult resultOf(IpAddress address) {
+        return dialResult.apply(new InetSocketAddress(address.getIpAddress(), address.getPort()));
     }
 
     /** The result that says most, of all addresses of a seed. */
     private DialResult best(List<IpAddress> addresses) {
         DialResult best = null;
         for (IpAddress address : addresses) {
-            DialResult next = dialResult.apply(new InetSocketAddress(address.getIpAddress(), address.getPort()));
+            DialResult next = resultOf(address);
             if (best == null || next.outcome().compareTo(best.outcome()) > 0) {
                 best = next;
             }
@@ -130,8 +153,7 @@ final class SeedDiagnosis {
                 afterPatience(
                         searchedNanos,
                         "connection refused; check that a load balancer runs there, and that this is its cluster port");
-            case CONNECTED, NO_ANSWER ->
-                afterPatience(searchedNanos, "no answer; check the address, and the firewalls on the way");
+            case CONNECTED, NO_ANSWER -> afterPatience(searchedNanos, SILENT);
             case ITSELF ->
                 role == Role.LOAD_BALANCER
                         ? Optional.empty()

@@ -47,6 +47,14 @@ public record DialResult(Outcome outcome, String detail) {
                 default -> false;
             };
         }
+
+        /** Whether another member of this cluster is at the address, or could be. */
+        public boolean mayBeAMember() {
+            return switch (this) {
+                case UNKNOWN, CONNECTED, NO_ANSWER, MEMBER -> true;
+                default -> false;
+            };
+        }
     }
 
     static final DialResult UNKNOWN = new DialResult(Outcome.UNKNOWN, "");

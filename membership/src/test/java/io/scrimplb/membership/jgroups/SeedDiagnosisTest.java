@@ -1,0 +1,64 @@
+package io.scrimplb.membership.jgroups;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.membership.Role;
+import io.scrimplb.membership.transport.DialResult;
+import io.scrimplb.membership.transport.DialResult.Outcome;
+import io.scrimplb.membership.transport.ProtocolVersions;
+import java.net.InetAddress;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.jgroups.stack.IpAddress;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class SeedDiagnosisTest {
+    @ParameterizedTest
+    @EnumSource(names = {"UNKNOWN", "CONNECTED", "NO_ANSWER", "MEMBER"})
+    void aSeedThatMayLeadToAMemberIsNamed(Outcome outcome) {
+        assertThat(whyIsolated(outcome).orElseThrow()).contains("is not found at the seed lb.test:9999: ");
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"CONNECTION_REFUSED", "ITSELF", "NOT_A_MEMBER", "OTHER_CLUSTER"})
+    void aSeedWithoutAMemberIsNoSignOfIsolation(Outcome outcome) {
+        assertThat(whyIsolated(outcome)).isEmpty();
+    }
+
+    @Test
+    void oneSilentAddressOfANameIsEnough() {
+        assertThat(whyIsolated(Outcome.ITSELF, Outcome.NO_ANSWER)).isPresent();
+    }
+
+    @Test
+    void anUnknownNameIsNoSignOfIsolation() {
+        assertThat(whyIsolated()).isEmpty();
+    }
+
+    @Test
+    void seedsThatWereNeverReadMayLeadToAMember() {
+        assertThat(diagnosis().whyIsolated(ResolvedSeeds.NONE).orElseThrow()).contains("cannot be read");
+    }
+
+    /** One seed, with an address for each outcome. */
+    private static Optional<String> whyIsolated(Outcome... outcomes) {
+        List<IpAddress> addresses = IntStream.range(0, outcomes.length)
+                .mapToObj(port -> new IpAddress(InetAddress.getLoopbackAddress(), port))
+                .toList();
+        return diagnosis(outcomes).whyIsolated(new ResolvedSeeds(true, Map.of("lb.test:9999", addresses)));
+    }
+
+    private static SeedDiagnosis diagnosis(Outcome... byPort) {
+        return new SeedDiagnosis(
+                "test",
+                Role.LOAD_BALANCER,
+                ProtocolVersions.OWN,
+                address -> new DialResult(byPort[address.getPort()], ""),
+                trouble -> {},
+                System::nanoTime);
+    }
+}
