@@ -14,8 +14,8 @@ public interface Membership extends Notes, AutoCloseable {
     boolean joined();
 
     /**
-     * Why there may be other members although this one sees none: the seeds have never been read, or a seed neither refuses nor
-     * rejects it. A load balancer founds a cluster in spite of that. Says nothing useful while the view has other members. Does not block.
+     * Why this member may have missed its cluster: the seeds have not been read, or one of them may lead to a member. Only
+     * meaningful while it is alone. Does not block.
      *
      * @return one line for the operator; empty if no seed can lead to a member of this cluster
      */

@@ -118,15 +118,16 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
     /** Members joined or left the cluster. */
     @Override
     public void viewChanged(ClusterView view) {
-        wait.joined();
         List<Member> loadBalancers = view.members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .toList();
+        wait.viewChanged(loadBalancers.size() > 1);
         threads.execute(() -> {
             clusterAddresses = Set.of(view.self().address().getAddress());
             sharing.view(
                     loadBalancers.stream().map(Member::id).toList(), view.self().id());
             updateAwaited();
+            wait.viewHandled();
         });
     }
 

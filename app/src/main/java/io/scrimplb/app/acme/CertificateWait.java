@@ -14,6 +14,8 @@ final class CertificateWait {
     private final LongSupplier nanoTime;
     private long sinceNanos;
     private boolean joined;
+    private boolean metAnother;
+    private int unhandledViews;
     private boolean shortened;
     private boolean awaiting = true;
     private boolean over;
@@ -33,12 +35,22 @@ final class CertificateWait {
         return shortened;
     }
 
-    /** It is in a cluster. The first call starts the time again, because nobody could send anything before. */
-    synchronized void joined() {
-        if (!joined) {
-            joined = true;
+    /**
+     * The first view starts the time again, and so does the first with another load balancer: nobody could send anything before.
+     * Until {@link #viewHandled}, somebody counts as awaited.
+     */
+    synchronized void viewChanged(boolean hasAnother) {
+        if (!joined || (hasAnother && !metAnother)) {
             sinceNanos = nanoTime.getAsLong();
         }
+        joined = true;
+        metAnother |= hasAnother;
+        unhandledViews++;
+    }
+
+    /** {@link #awaiting} has been called for a view. */
+    synchronized void viewHandled() {
+        unhandledViews--;
     }
 
     /** @param anyone whether another load balancer may still send certificates */
@@ -53,7 +65,8 @@ final class CertificateWait {
     /** Ends the wait if nobody is awaited or the time is over. Returns whether it has ended; it never begins again. */
     synchronized boolean tryToEnd() {
         Duration limit = joined && !shortened ? LIMIT : SHORT_LIMIT;
-        over = over || !awaiting || nanoTime.getAsLong() - sinceNanos >= limit.toNanos();
+        boolean complete = !awaiting && unhandledViews == 0;
+        over = over || complete || nanoTime.getAsLong() - sinceNanos >= limit.toNanos();
         return over;
     }
 }

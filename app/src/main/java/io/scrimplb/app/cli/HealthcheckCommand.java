@@ -1,8 +1,10 @@
 package io.scrimplb.app.cli;
 
 import io.scrimplb.app.config.LoadedConfig;
+import io.scrimplb.app.config.schema.QuotedText;
 import io.scrimplb.seed.IoErrorText;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -49,13 +51,27 @@ final class HealthcheckCommand implements Callable<Integer> {
     /** @param line one line for the user */
     private record Answer(boolean received, boolean ready, String line) {}
 
+    /** The first one. Empty for an answer that is not from {@code /readyz}. */
+    private static String reason(AdminClient.Reply reply) {
+        return reply.status() == HttpURLConnection.HTTP_UNAVAILABLE
+                ? reply.body()
+                        .lines()
+                        .findFirst()
+                        .map(line -> ": " + QuotedText.printable(line))
+                        .orElse("")
+                : "";
+    }
+
     /** Requests {@code /readyz}. */
     private static Answer ask(AdminClient process) {
         try {
             AdminClient.Reply reply = process.get("/readyz");
             return reply.ok()
                     ? new Answer(true, true, "ready: " + process.address())
-                    : new Answer(true, false, "not ready: " + process.address() + " answers " + reply.status());
+                    : new Answer(
+                            true,
+                            false,
+                            "not ready: " + process.address() + " answers " + reply.status() + reason(reply));
         } catch (IOException failed) {
             return new Answer(
                     false,

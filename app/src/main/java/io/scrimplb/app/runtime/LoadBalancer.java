@@ -174,7 +174,8 @@ public final class LoadBalancer implements RunningRole {
             readiness.replacesAnother();
             acme.ifPresent(AcmeService::replacesAnother);
         }
-        List<MembershipEvents> parts = new ArrayList<>(routing.parts());
+        List<MembershipEvents> parts = new ArrayList<>(List.of(readiness));
+        parts.addAll(routing.parts());
         parts.addAll(List.of(store, doctor.outside()));
         parts.addAll(fleet.parts());
         acme.ifPresent(parts::add);
@@ -195,8 +196,8 @@ public final class LoadBalancer implements RunningRole {
         if (cold) {
             WarmUp.run(proxy);
         }
-        joined.whenJoined(readiness::joined);
         readiness.started();
+        isolation().ifPresent(why -> log.info("nothing to serve yet, and {}", why));
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }
 
@@ -383,8 +384,7 @@ public final class LoadBalancer implements RunningRole {
     }
 
     private Optional<String> isolation() {
-        // The members as the registry knows them: it must have heard of a merge before it is asked whether it is
-        // settled.
+        // Asks the registry, not the view: after a merge, the registry stays settled until it sees the new members.
         boolean alone = control.status().registry().members().size() <= 1;
         return alone && needsCluster() ? cluster.membership().flatMap(Membership::whyIsolated) : Optional.empty();
     }

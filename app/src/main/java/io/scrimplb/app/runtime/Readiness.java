@@ -1,5 +1,7 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.MembershipEvents;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -8,14 +10,17 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /** Whether a load balancer is ready for clients. Thread-safe. */
-final class Readiness {
+final class Readiness implements MembershipEvents {
     /** Once it has something to serve, a load balancer waits at most this long for the answers of the other backends. */
     static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
     /** How long it waits for a first answer. Clients would only get errors, so this is only for a backend that never answers. */
     static final long SETTLE_WITHOUT_ROUTES_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-    /** The same for a process that replaces another one. Shorter than {@code --replace} waits for it. */
+    /** How long it waits for a cluster that it may have missed. Not for ever: backends may join at an address that needs it ready. */
+    static final long ISOLATION_NANOS = TimeUnit.MINUTES.toNanos(5);
+
+    /** Instead of these two, for a process that replaces another one. Shorter than {@code --replace} waits for it. */
     static final long SETTLE_WHILE_REPLACING_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     private final BooleanSupplier inNoCluster;
@@ -26,8 +31,11 @@ final class Readiness {
     private final Supplier<List<String>> obstacles;
     private final LongSupplier nanoTime;
     private volatile long limitWithoutRoutesNanos = SETTLE_WITHOUT_ROUTES_NANOS;
+    private volatile long isolationLimitNanos = ISOLATION_NANOS;
+    private volatile long startedNanos;
     private volatile long askingSinceNanos;
     private volatile long servingSinceNanos;
+    private volatile boolean alone = true;
     private volatile boolean started;
     private volatile boolean settled;
     private volatile boolean certified;
@@ -62,17 +70,23 @@ final class Readiness {
     /** This process takes the clients of another one. */
     void replacesAnother() {
         limitWithoutRoutesNanos = SETTLE_WHILE_REPLACING_NANOS;
+        isolationLimitNanos = SETTLE_WHILE_REPLACING_NANOS;
     }
 
     /** The start is complete. */
     void started() {
         beginToAsk();
+        startedNanos = nanoTime.getAsLong();
         started = true;
     }
 
-    /** It has found its cluster, perhaps long after the start. Only from now on can backends answer. */
-    void joined() {
-        beginToAsk();
+    /** Backends can answer only once it has found other members, perhaps long after the start. */
+    @Override
+    public void viewChanged(ClusterView view) {
+        if (alone) {
+            beginToAsk();
+        }
+        alone = view.members().size() <= 1;
     }
 
     private void beginToAsk() {
@@ -99,14 +113,14 @@ final class Readiness {
             return List.of("starting");
         }
         if (inNoCluster.getAsBoolean()) {
-            // The next call may come after the join, but before joined().
+            // The next call may come after the join, but before its view.
             beginToAsk();
             return List.of("in no cluster yet");
         }
-        // First, because all backends have answered in a cluster that has none.
-        Optional<String> isolated = settled ? Optional.empty() : isolation.get();
+        // Before the next check, which passes in a cluster without backends.
+        boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= isolationLimitNanos;
+        Optional<String> isolated = waits ? isolation.get() : Optional.empty();
         if (isolated.isPresent()) {
-            beginToAsk();
             return List.of("nothing to serve, and " + isolated.get());
         }
         // Stays true: a backend that joins later does not make the load balancer unready.

@@ -19,9 +19,9 @@ class CertificateWaitTest {
             wait.shorten();
         }
         pass(9);
-        wait.joined();
+        wait.viewChanged(true);
         pass(seconds - 1);
-        wait.joined();
+        wait.viewChanged(true);
 
         assertThat(wait.tryToEnd()).isFalse();
         pass(1);
@@ -41,11 +41,30 @@ class CertificateWaitTest {
     @Test
     void itEndsWhenNobodyIsAwaitedAndDoesNotBeginAgain() {
         CertificateWait wait = start();
-        wait.joined();
+        wait.viewChanged(true);
+        wait.viewHandled();
 
         wait.awaiting(false);
         assertThat(wait.tryToEnd()).isTrue();
         wait.awaiting(true);
+        assertThat(wait.tryToEnd()).isTrue();
+    }
+
+    @Test
+    void oneThatWasAloneForLongWaitsForTheFirstOtherLoadBalancer() {
+        CertificateWait wait = start();
+        wait.viewChanged(false);
+        wait.awaiting(false);
+        wait.viewHandled();
+        pass(60);
+
+        wait.viewChanged(true);
+        assertThat(wait.tryToEnd()).isFalse();
+        wait.awaiting(true);
+        wait.viewHandled();
+        pass(29);
+        assertThat(wait.tryToEnd()).isFalse();
+        pass(1);
         assertThat(wait.tryToEnd()).isTrue();
     }
 

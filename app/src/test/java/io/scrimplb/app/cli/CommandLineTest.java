@@ -14,6 +14,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -301,7 +302,8 @@ class CommandLineTest {
             environment.put("SCRIMP_ADMIN_TOKEN", "token");
 
             assertThat(run("healthcheck")).isEqualTo(1);
-            assertThat(err.toString().strip()).isEqualTo("not ready: 127.0.0.1:" + port(server) + " answers 503");
+            assertThat(err.toString().strip())
+                    .isEqualTo("not ready: 127.0.0.1:" + port(server) + " answers 503: draining");
         } finally {
             server.stop(0);
         }
@@ -328,7 +330,9 @@ class CommandLineTest {
     private static HttpServer readiness(int status) throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/readyz", exchange -> {
-            exchange.sendResponseHeaders(status, -1);
+            exchange.sendResponseHeaders(status, 0);
+            exchange.getResponseBody()
+                    .write((status == 200 ? "ready\n" : "draining\n").getBytes(StandardCharsets.UTF_8));
             exchange.close();
         });
         server.start();

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
@@ -55,7 +56,7 @@ class SecondBalancerIT {
     }
 
     @Test
-    void aNewLoadBalancerThatCannotReachTheOtherIsNotReadyUntilItServes() throws Exception {
+    void aNewLoadBalancerThatCannotReachTheOtherIsNotReadyUntilItHasFoundIt() throws Exception {
         fabric = rig.closing(Fabric.createOrSkip());
         fabric.host("one", 1);
         fabric.host("two", 2);
@@ -63,14 +64,32 @@ class SecondBalancerIT {
         fabric.isolate("two");
         balancer("one");
         backend("one");
-        balancer("two").awaitLog("load balancer ready");
+        Scrimp two = balancer("two");
+        two.awaitLog("nothing to serve yet");
+        two.awaitLog("load balancer ready");
 
         assertThat(readiness("two")).contains("nothing to serve", "not found at the seed " + fabric.address(1));
         Waiting.until("the one with a backend is ready", () -> readiness("one").endsWith("200"));
 
         fabric.reconnect("two");
         Waiting.until("the new one is ready", () -> readiness("two").endsWith("200"));
-        assertThat(serves("two")).isTrue();
+        assertThat(balancersSeenBy("two")).isEqualTo(addresses());
+        // A merge may leave the backend out at first.
+        Waiting.until("it serves", () -> serves("two"));
+    }
+
+    @Test
+    void aLoadBalancerWithBackendsOfItsOwnIsReadyWithoutTheOther() throws Exception {
+        fabric = rig.closing(Fabric.createOrSkip());
+        fabric.host("two", 2);
+        rig.applications(fabric, "two", "hello=8081");
+        Files.writeString(empty.resolve("scrimp.json"), """
+                {"load-balancer-config": {"static-backends": [
+                  {"name": "blog", "domains": ["blog.example.com"], "addresses": ["127.0.0.1:8081"]}]}}""");
+
+        balancer("two").awaitLog("load balancer ready");
+
+        Waiting.promptly("it is ready", () -> readiness("two").endsWith("200"));
     }
 
     /** The body, then the status. */

@@ -2,9 +2,15 @@ package io.scrimplb.app.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Member;
+import io.scrimplb.membership.Role;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class ReadinessTest {
@@ -23,6 +29,14 @@ class ReadinessTest {
             () -> certificates,
             () -> listeners,
             () -> nanos);
+
+    private void sees(int members) {
+        List<Member> all = IntStream.range(0, members)
+                .mapToObj(i ->
+                        new Member("id" + i, "lb" + i, Role.LOAD_BALANCER, new InetSocketAddress("10.0.0.1", i + 1)))
+                .toList();
+        readiness.viewChanged(new ClusterView(all.get(0), all, Set.of()));
+    }
 
     private void assertWaitsFor(String what) {
         assertThat(readiness.notReady()).singleElement().asString().contains(what);
@@ -85,7 +99,7 @@ class ReadinessTest {
         readiness.started();
         nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
         inNoCluster = false;
-        readiness.joined();
+        sees(2);
         nanos += Readiness.SETTLE_NANOS;
         assertWaitsFor("still being asked");
         nanos++;
@@ -111,10 +125,45 @@ class ReadinessTest {
         nanos += 2 * Readiness.SETTLE_WITHOUT_ROUTES_NANOS;
         assertWaitsFor("a seed does not answer");
 
+        sees(2);
         isolation = Optional.empty();
         answered = false;
         assertWaitsFor("still being asked");
         answered = true;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
+    @Test
+    void theWaitForAMissedClusterIsLimited() {
+        assertIsolationEndsAfter(Readiness.ISOLATION_NANOS);
+    }
+
+    @Test
+    void aProcessThatReplacesAnotherWaitsLessForAMissedCluster() {
+        readiness.replacesAnother();
+        assertIsolationEndsAfter(Readiness.SETTLE_WHILE_REPLACING_NANOS);
+    }
+
+    private void assertIsolationEndsAfter(long limitNanos) {
+        isolation = Optional.of("a seed does not answer");
+        answered = true;
+        readiness.started();
+        nanos += limitNanos;
+        assertWaitsFor("a seed does not answer");
+        nanos++;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
+    @Test
+    void theWaitForBackendsBeginsWithTheFirstOtherMemberEvenIfNobodyAskedBefore() {
+        sees(1);
+        readiness.started();
+        nanos += 2 * Readiness.ISOLATION_NANOS;
+        sees(2);
+        nanos += Readiness.SETTLE_NANOS;
+        sees(3);
+        assertWaitsFor("still being asked");
+        nanos++;
         assertThat(readiness.notReady()).isEmpty();
     }
 

@@ -89,15 +89,21 @@ final class SeedDiagnosis {
     /** See {@link io.scrimplb.membership.Membership#whyIsolated}. */
     Optional<String> whyIsolated(ResolvedSeeds seeds) {
         if (!seeds.read()) {
-            return Optional.of("the seeds cannot be read; see the log");
+            return Optional.of("the seeds have not been read yet");
         }
         // An unknown name does not count: some name servers list a load balancer only once it is ready.
-        List<String> at = seeds.bySeed().entrySet().stream()
-                .filter(seed -> seed.getValue().stream()
-                        .anyMatch(address -> resultOf(address).outcome().mayBeAMember()))
-                .map(Map.Entry::getKey)
-                .toList();
-        return at.isEmpty() ? Optional.empty() : Optional.of(notFound(at, SILENT));
+        for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
+            for (IpAddress address : seed.getValue()) {
+                DialResult found = resultOf(address);
+                if (found.outcome().mayBeAMember()) {
+                    String cause = found.outcome() == DialResult.Outcome.MEMBER
+                            ? "a member answers there, but has not taken this one in yet"
+                            : cause(found, PATIENCE_NANOS, false).orElse(SILENT);
+                    return Optional.of(notFound(List.of(seed.getKey()), cause));
+                }
+            }
+        }
+        return Optional.empty();
     }
 
     private void diagnose(ResolvedSeeds seeds, long searchedNanos) {
@@ -106,7 +112,7 @@ final class SeedDiagnosis {
         for (Map.Entry<String, List<IpAddress>> seed : seeds.bySeed().entrySet()) {
             Optional<String> cause = seed.getValue().isEmpty()
                     ? afterPatience(searchedNanos, NAME_UNKNOWN)
-                    : cause(best(seed.getValue()), searchedNanos);
+                    : cause(best(seed.getValue()), searchedNanos, role == Role.LOAD_BALANCER);
             if (cause.isPresent() && !cause.get().equals(logged.put(seed.getKey(), cause.get()))) {
                 news.computeIfAbsent(cause.get(), each -> new ArrayList<>()).add(seed.getKey());
             }
@@ -142,9 +148,10 @@ final class SeedDiagnosis {
         return best;
     }
 
-    private Optional<String> cause(DialResult found, long searchedNanos) {
+    /** @param wouldFound whether to say so if the result keeps this member from founding a cluster */
+    private Optional<String> cause(DialResult found, long searchedNanos, boolean wouldFound) {
         String detail = found.detail();
-        String founding = role == Role.LOAD_BALANCER && found.outcome().forbidsFounding()
+        String founding = wouldFound && found.outcome().forbidsFounding()
                 ? ", and this load balancer founds no second cluster beside it"
                 : "";
         return switch (found.outcome()) {

@@ -48,11 +48,11 @@ public record DialResult(Outcome outcome, String detail) {
             };
         }
 
-        /** Whether another member of this cluster is at the address, or could be. */
+        /** Whether a member of a cluster with this name could be there. One that is overloaded may look like no member. */
         public boolean mayBeAMember() {
             return switch (this) {
-                case UNKNOWN, CONNECTED, NO_ANSWER, MEMBER -> true;
-                default -> false;
+                case CONNECTION_REFUSED, ITSELF, OTHER_CLUSTER -> false;
+                default -> true;
             };
         }
     }

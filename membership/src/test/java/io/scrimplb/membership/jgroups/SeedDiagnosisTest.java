@@ -14,19 +14,33 @@ import java.util.stream.IntStream;
 import org.jgroups.stack.IpAddress;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 class SeedDiagnosisTest {
     @ParameterizedTest
-    @EnumSource(names = {"UNKNOWN", "CONNECTED", "NO_ANSWER", "MEMBER"})
+    @EnumSource(
+            mode = EnumSource.Mode.EXCLUDE,
+            names = {"CONNECTION_REFUSED", "ITSELF", "OTHER_CLUSTER"})
     void aSeedThatMayLeadToAMemberIsNamed(Outcome outcome) {
         assertThat(whyIsolated(outcome).orElseThrow()).contains("is not found at the seed lb.test:9999: ");
     }
 
     @ParameterizedTest
-    @EnumSource(names = {"CONNECTION_REFUSED", "ITSELF", "NOT_A_MEMBER", "OTHER_CLUSTER"})
+    @EnumSource(names = {"CONNECTION_REFUSED", "ITSELF", "OTHER_CLUSTER"})
     void aSeedWithoutAMemberIsNoSignOfIsolation(Outcome outcome) {
         assertThat(whyIsolated(outcome)).isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "UNKNOWN, no answer",
+        "NO_ANSWER, no answer",
+        "MEMBER, a member answers",
+        "OTHER_SECRET, another cluster-secret"
+    })
+    void theLineSaysWhatIsAtTheSeed(Outcome outcome, String words) {
+        assertThat(whyIsolated(outcome).orElseThrow()).contains(words).doesNotContain("founds no");
     }
 
     @Test
@@ -41,7 +55,7 @@ class SeedDiagnosisTest {
 
     @Test
     void seedsThatWereNeverReadMayLeadToAMember() {
-        assertThat(diagnosis().whyIsolated(ResolvedSeeds.NONE).orElseThrow()).contains("cannot be read");
+        assertThat(diagnosis().whyIsolated(ResolvedSeeds.NONE).orElseThrow()).contains("have not been read");
     }
 
     /** One seed, with an address for each outcome. */
