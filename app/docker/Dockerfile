@@ -54,7 +54,8 @@ WORKDIR /config
 EXPOSE 80 443 8080 8443
 # TERM drains; give it the time ('timeouts.drain', 30 s) with --stop-timeout or stop_grace_period.
 STOPSIGNAL SIGTERM
-HEALTHCHECK --interval=15s --timeout=5s --start-period=20s --retries=3 CMD ["scrimp", "healthcheck"]
+# The start period outlasts the wait for a missed cluster. The first success ends it.
+HEALTHCHECK --interval=15s --timeout=5s --start-period=7m --retries=3 CMD ["scrimp", "healthcheck"]
 ENTRYPOINT ["scrimp"]
 CMD ["lb"]
 

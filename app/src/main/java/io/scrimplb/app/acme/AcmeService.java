@@ -127,8 +127,8 @@ public final class AcmeService implements MembershipEvents, AutoCloseable {
             sharing.view(
                     loadBalancers.stream().map(Member::id).toList(), view.self().id());
             updateAwaited();
-            wait.viewHandled();
         });
+        threads.execute(wait::viewHandled);
     }
 
     /** A message from another load balancer. Ignores other topics. */

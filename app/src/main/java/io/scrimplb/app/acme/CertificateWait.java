@@ -36,11 +36,11 @@ final class CertificateWait {
     }
 
     /**
-     * The first view starts the time again, and so does the first with another load balancer: nobody could send anything before.
-     * Until {@link #viewHandled}, somebody counts as awaited.
+     * The first view starts the time again, because nobody could send anything before. So does the first with another load
+     * balancer, unless the wait is shortened. Until {@link #viewHandled}, somebody counts as awaited.
      */
     synchronized void viewChanged(boolean hasAnother) {
-        if (!joined || (hasAnother && !metAnother)) {
+        if (!joined || (hasAnother && !metAnother && !shortened)) {
             sinceNanos = nanoTime.getAsLong();
         }
         joined = true;

@@ -51,7 +51,7 @@ final class HealthcheckCommand implements Callable<Integer> {
     /** @param line one line for the user */
     private record Answer(boolean received, boolean ready, String line) {}
 
-    /** The first one. Empty for an answer that is not from {@code /readyz}. */
+    /** The first reason in a 503, after a colon; else empty. */
     private static String reason(AdminClient.Reply reply) {
         return reply.status() == HttpURLConnection.HTTP_UNAVAILABLE
                 ? reply.body()

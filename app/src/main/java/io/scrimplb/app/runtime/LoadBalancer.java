@@ -174,11 +174,12 @@ public final class LoadBalancer implements RunningRole {
             readiness.replacesAnother();
             acme.ifPresent(AcmeService::replacesAnother);
         }
+        // These two first: their waits must have begun when the routing says that it is settled.
         List<MembershipEvents> parts = new ArrayList<>(List.of(readiness));
+        acme.ifPresent(parts::add);
         parts.addAll(routing.parts());
         parts.addAll(List.of(store, doctor.outside()));
         parts.addAll(fleet.parts());
-        acme.ifPresent(parts::add);
         parts.addAll(List.of(entries, orchestration));
         cluster.join(loaded, new ClusterEvents(parts), this::forbidOwnAddresses);
         Membership joined = cluster.joined();
@@ -197,7 +198,7 @@ public final class LoadBalancer implements RunningRole {
             WarmUp.run(proxy);
         }
         readiness.started();
-        isolation().ifPresent(why -> log.info("nothing to serve yet, and {}", why));
+        isolation().ifPresent(why -> log.info("not ready for clients yet: nothing to serve, and {}", why));
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }
 

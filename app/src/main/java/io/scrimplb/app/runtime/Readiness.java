@@ -30,12 +30,12 @@ final class Readiness implements MembershipEvents {
     private final Supplier<List<String>> certificates;
     private final Supplier<List<String>> obstacles;
     private final LongSupplier nanoTime;
-    private volatile long limitWithoutRoutesNanos = SETTLE_WITHOUT_ROUTES_NANOS;
-    private volatile long isolationLimitNanos = ISOLATION_NANOS;
     private volatile long startedNanos;
     private volatile long askingSinceNanos;
     private volatile long servingSinceNanos;
-    private volatile boolean alone = true;
+    private volatile boolean replacing;
+    private volatile boolean joined;
+    private volatile boolean metAnother;
     private volatile boolean started;
     private volatile boolean settled;
     private volatile boolean certified;
@@ -69,8 +69,7 @@ final class Readiness implements MembershipEvents {
 
     /** This process takes the clients of another one. */
     void replacesAnother() {
-        limitWithoutRoutesNanos = SETTLE_WHILE_REPLACING_NANOS;
-        isolationLimitNanos = SETTLE_WHILE_REPLACING_NANOS;
+        replacing = true;
     }
 
     /** The start is complete. */
@@ -83,10 +82,13 @@ final class Readiness implements MembershipEvents {
     /** Backends can answer only once it has found other members, perhaps long after the start. */
     @Override
     public void viewChanged(ClusterView view) {
-        if (alone) {
+        boolean hasAnother = view.members().size() > 1;
+        // The process before this one would not wait for a second period.
+        if (!joined || (hasAnother && !metAnother && !replacing)) {
             beginToAsk();
         }
-        alone = view.members().size() <= 1;
+        joined = true;
+        metAnother = metAnother || hasAnother;
     }
 
     private void beginToAsk() {
@@ -118,7 +120,7 @@ final class Readiness implements MembershipEvents {
             return List.of("in no cluster yet");
         }
         // Before the next check, which passes in a cluster without backends.
-        boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= isolationLimitNanos;
+        boolean waits = !settled && nanoTime.getAsLong() - startedNanos <= limit(ISOLATION_NANOS);
         Optional<String> isolated = waits ? isolation.get() : Optional.empty();
         if (isolated.isPresent()) {
             return List.of("nothing to serve, and " + isolated.get());
@@ -146,6 +148,10 @@ final class Readiness implements MembershipEvents {
         }
         // If the first answer is late, the others are late too, and get their time after it.
         servingSinceNanos = now;
-        return now - askingSinceNanos > limitWithoutRoutesNanos;
+        return now - askingSinceNanos > limit(SETTLE_WITHOUT_ROUTES_NANOS);
+    }
+
+    private long limit(long usualNanos) {
+        return replacing ? SETTLE_WHILE_REPLACING_NANOS : usualNanos;
     }
 }

@@ -68,6 +68,18 @@ class CertificateWaitTest {
         assertThat(wait.tryToEnd()).isTrue();
     }
 
+    @Test
+    void aLateMergeDoesNotLengthenAShortenedWait() {
+        CertificateWait wait = start();
+        wait.shorten();
+        wait.viewChanged(false);
+        pass(9);
+        wait.viewChanged(true);
+        pass(1);
+
+        assertThat(wait.tryToEnd()).isTrue();
+    }
+
     private CertificateWait start() {
         return new CertificateWait(() -> now.toNanos());
     }

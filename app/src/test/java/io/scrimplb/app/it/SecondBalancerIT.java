@@ -65,10 +65,11 @@ class SecondBalancerIT {
         balancer("one");
         backend("one");
         Scrimp two = balancer("two");
-        two.awaitLog("nothing to serve yet");
+        two.awaitLog("not ready for clients yet");
         two.awaitLog("load balancer ready");
 
-        assertThat(readiness("two")).contains("nothing to serve", "not found at the seed " + fabric.address(1));
+        Waiting.until(
+                "it names the seed", () -> readiness("two").contains("not found at the seed " + fabric.address(1)));
         Waiting.until("the one with a backend is ready", () -> readiness("one").endsWith("200"));
 
         fabric.reconnect("two");

@@ -144,6 +144,18 @@ class ReadinessTest {
         assertIsolationEndsAfter(Readiness.SETTLE_WHILE_REPLACING_NANOS);
     }
 
+    @Test
+    void aLateMergeDoesNotLengthenTheWaitOfAProcessThatReplacesAnother() {
+        serves = false;
+        readiness.replacesAnother();
+        sees(1);
+        readiness.started();
+        nanos += Readiness.SETTLE_WHILE_REPLACING_NANOS;
+        sees(2);
+        nanos++;
+        assertThat(readiness.notReady()).isEmpty();
+    }
+
     private void assertIsolationEndsAfter(long limitNanos) {
         isolation = Optional.of("a seed does not answer");
         answered = true;
@@ -161,7 +173,8 @@ class ReadinessTest {
         nanos += 2 * Readiness.ISOLATION_NANOS;
         sees(2);
         nanos += Readiness.SETTLE_NANOS;
-        sees(3);
+        sees(1);
+        sees(2);
         assertWaitsFor("still being asked");
         nanos++;
         assertThat(readiness.notReady()).isEmpty();
