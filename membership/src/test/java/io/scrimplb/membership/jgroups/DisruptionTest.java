@@ -3,8 +3,11 @@ package io.scrimplb.membership.jgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.NettyTransport;
+import io.scrimplb.testing.RefusingAddress;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,22 +84,19 @@ class DisruptionTest extends ClusterTest {
 
     @Test
     void crashedLoadBalancerIsFoundAgainWithoutSeeds() throws Exception {
-        Node old = loadBalancer("lb");
+        // Held, or another process could get the port between the crash and the restart.
+        int port = RefusingAddress.portForLater();
+        MembershipSpec samePort = spec("test", Role.LOAD_BALANCER, "lb", InetAddress.getLoopbackAddress(), port, 0);
+        Node old = start(samePort);
+        seeds.publish(old.membership());
         Node backend = backend("web-1");
         backend.membership().announce(announcement(1, "blog"));
         awaitMembers(2, old, backend);
-        int port = old.membership().view().self().address().getPort();
         old.crash();
         awaitMembers(1, backend);
         seeds.broken = true;
 
-        Node fresh = start(spec(
-                "test",
-                Role.LOAD_BALANCER,
-                "lb",
-                old.membership().view().self().address().getAddress(),
-                port,
-                0));
+        Node fresh = start(samePort);
 
         awaitAnnounced(fresh, backend, announcement(1, "blog"));
     }
