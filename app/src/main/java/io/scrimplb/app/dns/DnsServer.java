@@ -165,7 +165,17 @@ final class DnsServer implements AutoCloseable {
 
     @Override
     public synchronized void close() {
+        if (closed) {
+            return;
+        }
         closed = true;
+        // A loop that is busy when it is shut down leaves them open, and a shared socket would go on taking queries.
+        for (Channel socket : udp.values()) {
+            var unused = socket.close();
+        }
+        if (tcp != null) {
+            var unused = tcp.close();
+        }
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
     }
 
