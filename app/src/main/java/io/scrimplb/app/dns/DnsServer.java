@@ -10,7 +10,6 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.FixedRecvByteBufAllocator;
-import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.SimpleChannelInboundHandler;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.channel.nio.NioIoHandler;
@@ -20,6 +19,7 @@ import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.transport.LastingLoops;
 import io.scrimplb.seed.IoErrorText;
 import io.scrimplb.seed.address.HostAddresses;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class DnsServer implements AutoCloseable {
     private static final WriteBufferWaterMark UNSENT_BYTES = new WriteBufferWaterMark(8 << 10, 16 << 10);
 
     private final EventLoopGroup loop =
-            new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("scrimp-dns", true), NioIoHandler.newFactory());
+            new LastingLoops(1, new DefaultThreadFactory("scrimp-dns", true), NioIoHandler.newFactory());
     private final InetSocketAddress address;
     private final List<InetAddress> virtual;
     private final Zone zone;
@@ -165,17 +165,7 @@ final class DnsServer implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        if (closed) {
-            return;
-        }
         closed = true;
-        // A loop that is busy when it is shut down leaves them open, and a shared socket would go on taking queries.
-        for (Channel socket : udp.values()) {
-            var unused = socket.close();
-        }
-        if (tcp != null) {
-            var unused = tcp.close();
-        }
         loop.shutdownGracefully(0, 1, TimeUnit.SECONDS).awaitUninterruptibly(2, TimeUnit.SECONDS);
     }
 

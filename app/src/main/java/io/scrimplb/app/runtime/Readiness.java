@@ -83,9 +83,12 @@ final class Readiness implements MembershipEvents {
     @Override
     public void viewChanged(ClusterView view) {
         boolean hasAnother = view.members().size() > 1;
-        // The process before this one would not wait for a second period.
-        if (!joined || (hasAnother && !metAnother && !replacing)) {
+        boolean firstOther = hasAnother && !metAnother;
+        if (!joined || (firstOther && !replacing)) {
             beginToAsk();
+        } else if (firstOther) {
+            // Only the short wait: the process before this one would not wait for a second long one.
+            servingSinceNanos = nanoTime.getAsLong();
         }
         joined = true;
         metAnother = metAnother || hasAnother;

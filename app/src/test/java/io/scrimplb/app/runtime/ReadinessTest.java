@@ -156,6 +156,16 @@ class ReadinessTest {
         assertThat(readiness.notReady()).isEmpty();
     }
 
+    @Test
+    void afterALateMergeAProcessThatReplacesAnotherStillWaitsForAllBackends() {
+        readiness.replacesAnother();
+        sees(1);
+        readiness.started();
+        nanos += 2 * Readiness.SETTLE_NANOS;
+        sees(3);
+        assertWaitsFor("still being asked");
+    }
+
     private void assertIsolationEndsAfter(long limitNanos) {
         isolation = Optional.of("a seed does not answer");
         answered = true;

@@ -47,5 +47,15 @@ final class ClusterEventLoops extends MultiThreadIoEventLoopGroup {
                 return true;
             }
         }
+
+        /** Closes the channels. Netty leaves them open if the shutdown comes while the loop runs tasks. */
+        @Override
+        protected boolean confirmShutdown() {
+            if (!isShuttingDown()) {
+                return false;
+            }
+            ioHandler().prepareToDestroy();
+            return super.confirmShutdown();
+        }
     }
 }

@@ -46,5 +46,15 @@ public final class LastingLoops extends MultiThreadIoEventLoopGroup {
                 return true;
             }
         }
+
+        /** Closes the channels. Netty leaves them open if the shutdown comes while the loop runs tasks. */
+        @Override
+        protected boolean confirmShutdown() {
+            if (!isShuttingDown()) {
+                return false;
+            }
+            ioHandler().prepareToDestroy();
+            return super.confirmShutdown();
+        }
     }
 }
