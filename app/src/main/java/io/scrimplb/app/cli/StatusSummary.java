@@ -85,7 +85,13 @@ final class StatusSummary {
         List<App> applications = fleet.applications();
         if (applications.isEmpty()) {
             return Optional.of(
-                    "There is no application yet. Start a backend: scrimp backend --join HOST --app NAME=PORT");
+                    fleet.problems().stream()
+                            .filter(problem -> problem.object().equals("cluster"))
+                            .map(problem ->
+                                    "There is no application yet, and the cluster has a problem: " + problem.message())
+                            .findFirst()
+                            .orElse(
+                                    "There is no application yet. Start a backend: scrimp backend --join HOST --app NAME=PORT"));
         }
         List<App> down = with(applications, Health.DOWN);
         List<App> degraded = with(applications, Health.DEGRADED);

@@ -70,6 +70,7 @@ public final class LoadBalancer implements RunningRole {
     private final StoreProblems storeProblems;
     private final LoadBalancerStatus status;
     private final Readiness readiness;
+    private final IsolationProblem isolationProblem;
     private final ClusterPresence cluster = new ClusterPresence();
     private final FleetMonitor fleet;
     private final EntryPoints entries;
@@ -109,6 +110,7 @@ public final class LoadBalancer implements RunningRole {
                 () -> delivery.notReady(acme),
                 this::cannotServe,
                 System::nanoTime);
+        this.isolationProblem = new IsolationProblem(readiness::whyIsolated, Clock.systemUTC());
         this.entries = new EntryPoints(loaded.config().loadBalancer(), state, readiness, metrics);
         this.store = Stores.start(loaded.config().loadBalancer(), config, metrics);
         this.storeProblems = new StoreProblems(store, Clock.systemUTC());
@@ -233,11 +235,13 @@ public final class LoadBalancer implements RunningRole {
 
     private AdminStatus adminStatus() {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
+        ControlStatus controlled = control.status();
+        isolationProblem.beside(controlled.problems()).ifPresent(problems::add);
         problems.addAll(routing.problems());
         problems.addAll(fleet.problems());
         problems.addAll(entries.problems());
         problems.addAll(orchestration.problems());
-        return status.adminStatus(control.status(), acme, proxy, problems);
+        return status.adminStatus(controlled, acme, proxy, problems);
     }
 
     private void forbidOwnAddresses() {

@@ -109,6 +109,11 @@ final class Readiness implements MembershipEvents {
         return draining;
     }
 
+    /** Why it is alone with nothing to serve, also after it has stopped waiting. Empty while it starts or drains. */
+    Optional<String> whyIsolated() {
+        return started && !draining ? isolation.get() : Optional.empty();
+    }
+
     /** The reasons why it is not ready; empty if it is. */
     List<String> notReady() {
         if (draining) {

@@ -50,6 +50,8 @@ class StatusSummaryTest {
         assertThat(StatusSummary.sentence(fleet(List.of(blog), new Trouble("listener 443", "port 443 is in use"))))
                 .endsWith("with a problem: port 443 is in use");
         assertThat(StatusSummary.sentence(fleet(List.of()))).startsWith("There is no application yet. Start a backend");
+        assertThat(StatusSummary.sentence(fleet(List.of(), new Trouble("cluster", "a seed does not answer"))))
+                .isEqualTo("There is no application yet, and the cluster has a problem: a seed does not answer");
     }
 
     @Test

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -105,7 +106,13 @@ class AutomaticFleetIT {
     private void scale() throws Exception {
         client.say("60");
         long start = System.nanoTime();
-        Waiting.until("a fourth load balancer is in DNS", () -> handedOut().contains(address("new1")));
+        try {
+            Waiting.until("a fourth load balancer is in DNS", () -> handedOut().contains(address("new1")));
+        } catch (ConditionTimeoutException e) {
+            // A starved machine keeps the client below the rule's rate, or lets the scrapes time out. No log shows
+            // that.
+            throw new AssertionError("the client saw " + report() + ", the master says " + status(awaitMaster()), e);
+        }
         Figures.tell("load rises: a new load balancer is in DNS", Figures.since(start));
         List<String> seen = new ArrayList<>();
         Waiting.until("it takes traffic", () -> {

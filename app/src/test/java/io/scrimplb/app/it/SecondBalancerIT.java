@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -70,11 +71,13 @@ class SecondBalancerIT {
 
         Waiting.until(
                 "it names the seed", () -> readiness("two").contains("not found at the seed " + fabric.address(1)));
+        Waiting.until("its status lists that", () -> problems("two").contains("is alone and has nothing to serve"));
         Waiting.until("the one with a backend is ready", () -> readiness("one").endsWith("200"));
 
         fabric.reconnect("two");
         Waiting.until("the new one is ready", () -> readiness("two").endsWith("200"));
         assertThat(balancersSeenBy("two")).isEqualTo(addresses());
+        assertThat(problems("two")).doesNotContain("is alone");
         // A merge may leave the backend out at first.
         Waiting.until("it serves", () -> serves("two"));
     }
@@ -96,6 +99,14 @@ class SecondBalancerIT {
     /** The body, then the status. */
     private String readiness(String host) throws Exception {
         return get(host, "-w", "%{http_code}", "http://127.0.0.1:9494/readyz");
+    }
+
+    private String problems(String host) throws Exception {
+        return status(host).path("problems").toString();
+    }
+
+    private JsonNode status(String host) throws Exception {
+        return JSON.readTree(get(host, "http://127.0.0.1:9494/api/v1/status"));
     }
 
     private void backend(String host) throws IOException {
@@ -132,13 +143,11 @@ class SecondBalancerIT {
 
     private Set<String> balancersSeenBy(String host) throws Exception {
         Set<String> balancers = new TreeSet<>();
-        JSON.readTree(get(host, "http://127.0.0.1:9494/api/v1/status"))
-                .path("members")
-                .forEach(member -> {
-                    if (member.path("role").asText().equals("load-balancer")) {
-                        balancers.add(member.path("address").asText());
-                    }
-                });
+        status(host).path("members").forEach(member -> {
+            if (member.path("role").asText().equals("load-balancer")) {
+                balancers.add(member.path("address").asText());
+            }
+        });
         return balancers;
     }
 

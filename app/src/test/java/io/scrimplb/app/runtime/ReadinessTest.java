@@ -139,6 +139,21 @@ class ReadinessTest {
     }
 
     @Test
+    void aMissedClusterIsToldFromTheEndOfTheStartUntilTheDrain() {
+        isolation = Optional.of("a seed does not answer");
+        answered = true;
+        assertThat(readiness.whyIsolated()).isEmpty();
+
+        readiness.started();
+        nanos += 2 * Readiness.ISOLATION_NANOS;
+        assertThat(readiness.notReady()).isEmpty();
+        assertThat(readiness.whyIsolated()).isEqualTo(isolation);
+
+        readiness.draining();
+        assertThat(readiness.whyIsolated()).isEmpty();
+    }
+
+    @Test
     void aProcessThatReplacesAnotherWaitsLessForAMissedCluster() {
         readiness.replacesAnother();
         assertIsolationEndsAfter(Readiness.SETTLE_WHILE_REPLACING_NANOS);

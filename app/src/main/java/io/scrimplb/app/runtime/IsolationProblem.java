@@ -1,0 +1,48 @@
+package io.scrimplb.app.runtime;
+
+import io.scrimplb.app.registry.Problem;
+import java.time.Clock;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Lists a load balancer that has missed its cluster among the problems. Thread-safe. */
+final class IsolationProblem {
+    /** Load balancers that start together are alone for some seconds. */
+    static final Duration PATIENCE = Duration.ofSeconds(10);
+
+    private static final String OBJECT = "cluster";
+
+    private final Supplier<Optional<String>> why;
+    private final Clock clock;
+    private Optional<Instant> since = Optional.empty();
+
+    /** @param why as {@link Readiness#whyIsolated} */
+    IsolationProblem(Supplier<Optional<String>> why, Clock clock) {
+        this.why = why;
+        this.clock = clock;
+    }
+
+    /** The problem, once it has been seen for {@link #PATIENCE}. Empty if a known one already says what is wrong at a seed. */
+    synchronized Optional<Problem> beside(List<Problem> known) {
+        Optional<String> reason = why.get();
+        if (reason.isEmpty()) {
+            since = Optional.empty();
+            return Optional.empty();
+        }
+        Instant now = clock.instant();
+        Instant began = since.orElse(now);
+        since = Optional.of(began);
+        if (now.isBefore(began.plus(PATIENCE)) || known.stream().anyMatch(IsolationProblem::isAboutASeed)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new Problem(OBJECT, "this load balancer is alone and has nothing to serve: " + reason.get(), began));
+    }
+
+    private static boolean isAboutASeed(Problem problem) {
+        return problem.object().equals(OBJECT) && problem.message().contains("is not found at the seed");
+    }
+}

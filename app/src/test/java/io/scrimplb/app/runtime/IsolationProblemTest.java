@@ -1,0 +1,52 @@
+package io.scrimplb.app.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.registry.Problem;
+import io.scrimplb.testing.TestClock;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+class IsolationProblemTest {
+    private static final Instant START = Instant.parse("2026-01-01T00:00:00Z");
+
+    private final TestClock clock = new TestClock(START);
+    private Optional<String> why = Optional.of("no answer");
+    private final IsolationProblem isolation = new IsolationProblem(() -> why, clock);
+
+    private Optional<Problem> afterThePatience(Problem... known) {
+        assertThat(isolation.beside(List.of())).isEmpty();
+        clock.advance(IsolationProblem.PATIENCE);
+        return isolation.beside(List.of(known));
+    }
+
+    @Test
+    void itKeepsItsTimeWhenTheReasonChanges() {
+        assertThat(afterThePatience().orElseThrow().message()).endsWith("nothing to serve: no answer");
+
+        why = Optional.of("a member answers");
+        Problem later = isolation.beside(List.of()).orElseThrow();
+        assertThat(later.message()).endsWith("a member answers");
+        assertThat(later.since()).isEqualTo(START);
+    }
+
+    @Test
+    void itEndsWithItsReasonAndBeginsAnew() {
+        assertThat(afterThePatience()).isPresent();
+        why = Optional.empty();
+        assertThat(isolation.beside(List.of())).isEmpty();
+
+        why = Optional.of("no answer");
+        assertThat(afterThePatience().orElseThrow().since()).isEqualTo(START.plus(IsolationProblem.PATIENCE));
+    }
+
+    @Test
+    void aMistakeAtASeedIsNotListedTwice() {
+        String mistake = "the cluster 'a' is not found at the seed 10.0.0.1:9999: a member with another cluster-secret";
+        assertThat(afterThePatience(new Problem("cluster", mistake, START))).isEmpty();
+        assertThat(isolation.beside(List.of(new Problem("cluster", "a member was refused", START))))
+                .isPresent();
+    }
+}
