@@ -86,9 +86,8 @@ final class StatusSummary {
         if (applications.isEmpty()) {
             return Optional.of(
                     fleet.problems().stream()
-                            .filter(problem -> problem.object().equals("cluster"))
-                            .map(problem ->
-                                    "There is no application yet, and the cluster has a problem: " + problem.message())
+                            .filter(problem -> problem.object().equals("seeds"))
+                            .map(problem -> "There is no application yet, and " + problem.message())
                             .findFirst()
                             .orElse(
                                     "There is no application yet. Start a backend: scrimp backend --join HOST --app NAME=PORT"));

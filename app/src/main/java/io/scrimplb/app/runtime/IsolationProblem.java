@@ -13,7 +13,7 @@ final class IsolationProblem {
     /** Load balancers that start together are alone for some seconds. */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
-    private static final String OBJECT = "cluster";
+    private static final String OBJECT = "seeds";
 
     private final Supplier<Optional<String>> why;
     private final Clock clock;
@@ -25,7 +25,7 @@ final class IsolationProblem {
         this.clock = clock;
     }
 
-    /** The problem, once it has been seen for {@link #PATIENCE}. Empty if a known one already says what is wrong at a seed. */
+    /** The problem, once it has been seen for {@link #PATIENCE}. Empty if a known one already gives the same reason. */
     synchronized Optional<Problem> beside(List<Problem> known) {
         Optional<String> reason = why.get();
         if (reason.isEmpty()) {
@@ -35,14 +35,11 @@ final class IsolationProblem {
         Instant now = clock.instant();
         Instant began = since.orElse(now);
         since = Optional.of(began);
-        if (now.isBefore(began.plus(PATIENCE)) || known.stream().anyMatch(IsolationProblem::isAboutASeed)) {
+        boolean listed = known.stream().anyMatch(problem -> problem.message().startsWith(reason.get()));
+        if (listed || now.isBefore(began.plus(PATIENCE))) {
             return Optional.empty();
         }
         return Optional.of(
                 new Problem(OBJECT, "this load balancer is alone and has nothing to serve: " + reason.get(), began));
-    }
-
-    private static boolean isAboutASeed(Problem problem) {
-        return problem.object().equals(OBJECT) && problem.message().contains("is not found at the seed");
     }
 }

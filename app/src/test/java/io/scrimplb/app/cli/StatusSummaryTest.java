@@ -50,8 +50,10 @@ class StatusSummaryTest {
         assertThat(StatusSummary.sentence(fleet(List.of(blog), new Trouble("listener 443", "port 443 is in use"))))
                 .endsWith("with a problem: port 443 is in use");
         assertThat(StatusSummary.sentence(fleet(List.of()))).startsWith("There is no application yet. Start a backend");
-        assertThat(StatusSummary.sentence(fleet(List.of(), new Trouble("cluster", "a seed does not answer"))))
-                .isEqualTo("There is no application yet, and the cluster has a problem: a seed does not answer");
+        assertThat(StatusSummary.sentence(fleet(List.of(), new Trouble("seeds", "a seed does not answer"))))
+                .isEqualTo("There is no application yet, and a seed does not answer");
+        assertThat(StatusSummary.sentence(fleet(List.of(), new Trouble("cluster", "a member was refused"))))
+                .contains("Start a backend");
     }
 
     @Test

@@ -111,7 +111,8 @@ class AutomaticFleetIT {
         } catch (ConditionTimeoutException e) {
             // A starved machine keeps the client below the rule's rate, or lets the scrapes time out. No log shows
             // that.
-            throw new AssertionError("the client saw " + report() + ", the master says " + status(awaitMaster()), e);
+            tellWhatIsSeen(e);
+            throw e;
         }
         Figures.tell("load rises: a new load balancer is in DNS", Figures.since(start));
         List<String> seen = new ArrayList<>();
@@ -132,6 +133,17 @@ class AutomaticFleetIT {
         Figures.tell("load falls: it is removed", Figures.since(start));
         assertNoHarm("it is drained and removed");
         assertThat(log("above 12")).isTrue();
+    }
+
+    private void tellWhatIsSeen(Exception failure) {
+        try {
+            Figures.tell("the client, when no load balancer is added", report());
+            Figures.tell(
+                    "the master, when no load balancer is added",
+                    status(awaitMaster()).toString());
+        } catch (Exception | AssertionError e) {
+            failure.addSuppressed(e);
+        }
     }
 
     private void build() throws Exception {

@@ -43,10 +43,10 @@ class IsolationProblemTest {
     }
 
     @Test
-    void aMistakeAtASeedIsNotListedTwice() {
-        String mistake = "the cluster 'a' is not found at the seed 10.0.0.1:9999: a member with another cluster-secret";
-        assertThat(afterThePatience(new Problem("cluster", mistake, START))).isEmpty();
-        assertThat(isolation.beside(List.of(new Problem("cluster", "a member was refused", START))))
+    void onlyAProblemWithTheSameReasonTakesItsPlace() {
+        assertThat(afterThePatience(new Problem("cluster", "no answer; still trying", START)))
+                .isEmpty();
+        assertThat(isolation.beside(List.of(new Problem("cluster", "another secret; still trying", START))))
                 .isPresent();
     }
 }
