@@ -1,6 +1,7 @@
 package io.scrimplb.app.it;
 
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -8,6 +9,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Measures how long the threads of some processes were ready to run but got no processor, as Linux counts it. A test with a time
@@ -16,6 +18,7 @@ import java.util.Map;
 final class CpuWait {
     private final List<Scrimp> processes;
     private final Map<Path, Long> before;
+    private final Map<Path, Long> latest = new ConcurrentHashMap<>();
 
     private CpuWait(List<Scrimp> processes, Map<Path, Long> before) {
         this.processes = processes;
@@ -30,12 +33,22 @@ final class CpuWait {
         return new CpuWait(List.of(process), Map.of());
     }
 
-    /** The measured time without the waits so far. Threads that have ended are not counted. */
+    /** Notes the waits so far. Call it often if a process is about to end, because Linux forgets them then. */
+    void look() {
+        latest.putAll(nanosByThread(processes));
+    }
+
     Duration subtractedFrom(Duration measured) {
-        long nanos = nanosByThread(processes).entrySet().stream()
+        return measured.minus(soFar());
+    }
+
+    /** The sum over all threads. One that has ended counts up to the last {@link #look}. */
+    Duration soFar() {
+        look();
+        long nanos = latest.entrySet().stream()
                 .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
                 .sum();
-        return measured.minusNanos(nanos);
+        return Duration.ofNanos(nanos);
     }
 
     private static Map<Path, Long> nanosByThread(List<Scrimp> processes) {
@@ -43,7 +56,7 @@ final class CpuWait {
         for (Scrimp process : processes) {
             try (DirectoryStream<Path> threads = Files.newDirectoryStream(Path.of("/proc/" + process.pid(), "task"))) {
                 threads.forEach(thread -> read(thread, nanos));
-            } catch (IOException notLinuxOrEnded) {
+            } catch (IOException | DirectoryIteratorException notLinuxOrEnded) {
                 // Nothing is subtracted.
             }
         }

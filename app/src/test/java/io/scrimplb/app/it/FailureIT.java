@@ -6,6 +6,7 @@ import io.scrimplb.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -17,6 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 class FailureIT {
     private static final Duration KILLED = Duration.ofSeconds(3);
     private static final Duration HUNG = Duration.ofSeconds(10);
+
+    /** The waits of many threads may add up to more than the time that has passed. So only this much is forgiven. */
+    private static final Duration MOST_CPU_WAIT = Duration.ofSeconds(5);
+
     private static final int KILLS = TestSize.of(1, 3);
     private static final int REQUESTS_PER_SECOND = TestSize.of(200, 500);
 
@@ -40,6 +45,7 @@ class FailureIT {
         for (int i = 0; i < KILLS; i++) {
             Scrimp backend = site.backend("web", dying.port(), "web.test", port);
             awaitEndpoints(balancer, 2);
+            CpuWait wait = CpuWait.fromNowOn(balancer.process());
             backend.kill();
             long start = System.nanoTime();
             Waiting.timed("the killed one is not used", () -> used(balancer).equals(survivor));
@@ -47,11 +53,12 @@ class FailureIT {
             Waiting.timed(
                     "the killed one is out of the table",
                     () -> endpoints(balancer).equals(survivor));
-            gone.add(Figures.since(start));
+            Duration out = Figures.since(start);
+            gone.add(out);
+            assertThat(out).isLessThanOrEqualTo(extended(KILLED, wait));
         }
         Figures.tell("kill -9 to not used", unused);
         Figures.tell("kill -9 to out of the table", gone);
-        assertThat(gone).allMatch(time -> time.compareTo(KILLED) <= 0);
         assertThat(HttpClientConnection.get(port, "web.test", "/").body()).isEqualTo("staying");
     }
 
@@ -66,10 +73,12 @@ class FailureIT {
         Scrimp backend = site.backend("web", hanging.port(), "web.test", port);
         awaitEndpoints(balancer, 2);
 
+        CpuWait wait = CpuWait.fromNowOn(balancer.process());
         backend.signal("STOP");
         List<String> survivor = List.of("127.0.0.1:" + steady.port());
         Duration out =
                 Waiting.timed("the hung one is not used", () -> used(balancer).equals(survivor));
+        Duration limit = extended(HUNG, wait);
         for (int i = 0; i < 4; i++) {
             assertThat(HttpClientConnection.get(port, "web.test", "/").body()).isEqualTo("steady");
         }
@@ -81,7 +90,7 @@ class FailureIT {
 
         Figures.tell("SIGSTOP to not used", out);
         Figures.tell("SIGCONT to used again", back);
-        assertThat(out).isLessThanOrEqualTo(HUNG);
+        assertThat(out).isLessThanOrEqualTo(limit);
     }
 
     @Test
@@ -99,10 +108,13 @@ class FailureIT {
         Waiting.until("the load runs", () -> load.answered() > 2 * REQUESTS_PER_SECOND);
         assertThat(leaving.requests()).isGreaterThan(REQUESTS_PER_SECOND / 2);
 
+        CpuWait wait = CpuWait.fromNowOn(backend, balancer.process());
         backend.term();
-        Duration out = Waiting.timed(
-                "the leaving one is out of the table",
-                () -> endpoints(balancer).equals(List.of("127.0.0.1:" + staying.port())));
+        Duration out = Waiting.timed("the leaving one is out of the table", () -> {
+            wait.look();
+            return endpoints(balancer).equals(List.of("127.0.0.1:" + staying.port()));
+        });
+        Duration limit = extended(KILLED, wait);
         long last = leaving.requests();
         long mark = load.answered();
         assertThat(backend.awaitExit()).isZero();
@@ -115,9 +127,16 @@ class FailureIT {
                 load.answered() + " at " + load.rate() + "/s, failed: "
                         + load.failures().size());
         assertThat(load.failures()).isEmpty();
-        assertThat(out).isLessThanOrEqualTo(KILLED);
+        assertThat(out).isLessThanOrEqualTo(limit);
         // What was on its way when the table was read may still arrive.
         assertThat(leaving.requests() - last).as("requests after it left").isLessThanOrEqualTo(10);
+    }
+
+    /** The limit, and the time for which the machine has held the processes up. */
+    private static Duration extended(Duration limit, CpuWait wait) {
+        Duration waited = wait.soFar();
+        Figures.tell("waits for a processor meanwhile", waited);
+        return limit.plus(Collections.min(List.of(waited, MOST_CPU_WAIT)));
     }
 
     private static Duration awaitEndpoints(Site.Balancer balancer, int count) {

@@ -37,6 +37,9 @@ class FullHeapIT {
     /** The watchdog counts checks. Five a second end in 9 s what would take 45 s. */
     private static final String FAST_CHECKS = "-Dscrimp.watchdog.period-millis=200";
 
+    /** On a busy machine, a load balancer whose heap is nearly full may take seconds for an answer. */
+    private static final Duration ANSWER = Duration.ofSeconds(15);
+
     private static final Duration SOON = Duration.ofSeconds(60);
     /** Twice what the watchdog allows, for a slow machine. */
     private static final Duration BOUND = Duration.ofSeconds(120);
@@ -115,7 +118,7 @@ class FullHeapIT {
     private Socket connect(int port) throws IOException {
         Socket socket = new Socket();
         flood.add(socket);
-        socket.setSoTimeout(2_000);
+        socket.setSoTimeout((int) ANSWER.toMillis());
         socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 2_000);
         return socket;
     }
