@@ -4,7 +4,6 @@ import io.scrimplb.app.registry.Problem;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
@@ -13,6 +12,7 @@ final class IsolationProblem {
     /** Load balancers that start together are alone for some seconds. */
     static final Duration PATIENCE = Duration.ofSeconds(10);
 
+    /** {@code scrimp status} puts the problem with this object into its first line. */
     private static final String OBJECT = "seeds";
 
     private final Supplier<Optional<String>> why;
@@ -25,8 +25,8 @@ final class IsolationProblem {
         this.clock = clock;
     }
 
-    /** The problem, once it has been seen for {@link #PATIENCE}. Empty if a known one already gives the same reason. */
-    synchronized Optional<Problem> beside(List<Problem> known) {
+    /** The problem, {@link #PATIENCE} after the first call that found a reason for it. */
+    synchronized Optional<Problem> look() {
         Optional<String> reason = why.get();
         if (reason.isEmpty()) {
             since = Optional.empty();
@@ -35,8 +35,7 @@ final class IsolationProblem {
         Instant now = clock.instant();
         Instant began = since.orElse(now);
         since = Optional.of(began);
-        boolean listed = known.stream().anyMatch(problem -> problem.message().startsWith(reason.get()));
-        if (listed || now.isBefore(began.plus(PATIENCE))) {
+        if (now.isBefore(began.plus(PATIENCE))) {
             return Optional.empty();
         }
         return Optional.of(

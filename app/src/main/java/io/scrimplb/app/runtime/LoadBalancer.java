@@ -200,6 +200,8 @@ public final class LoadBalancer implements RunningRole {
             WarmUp.run(proxy);
         }
         readiness.started();
+        // Its time runs from now: without a cluster, nothing reads the status until a user does.
+        isolationProblem.look();
         isolation().ifPresent(why -> log.info("not ready for clients yet: nothing to serve, and {}", why));
         ClusterSetup.logJoinCommand(loaded.config().cluster(), clusterAddress());
     }
@@ -235,13 +237,12 @@ public final class LoadBalancer implements RunningRole {
 
     private AdminStatus adminStatus() {
         List<Problem> problems = new ArrayList<>(storeProblems.after(config.problems()));
-        ControlStatus controlled = control.status();
-        isolationProblem.beside(controlled.problems()).ifPresent(problems::add);
+        isolationProblem.look().ifPresent(problems::add);
         problems.addAll(routing.problems());
         problems.addAll(fleet.problems());
         problems.addAll(entries.problems());
         problems.addAll(orchestration.problems());
-        return status.adminStatus(controlled, acme, proxy, problems);
+        return status.adminStatus(control.status(), acme, proxy, problems);
     }
 
     private void forbidOwnAddresses() {

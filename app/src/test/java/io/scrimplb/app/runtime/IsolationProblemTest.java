@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.registry.Problem;
 import io.scrimplb.testing.TestClock;
 import java.time.Instant;
-import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -16,10 +15,10 @@ class IsolationProblemTest {
     private Optional<String> why = Optional.of("no answer");
     private final IsolationProblem isolation = new IsolationProblem(() -> why, clock);
 
-    private Optional<Problem> afterThePatience(Problem... known) {
-        assertThat(isolation.beside(List.of())).isEmpty();
+    private Optional<Problem> afterThePatience() {
+        assertThat(isolation.look()).isEmpty();
         clock.advance(IsolationProblem.PATIENCE);
-        return isolation.beside(List.of(known));
+        return isolation.look();
     }
 
     @Test
@@ -27,7 +26,7 @@ class IsolationProblemTest {
         assertThat(afterThePatience().orElseThrow().message()).endsWith("nothing to serve: no answer");
 
         why = Optional.of("a member answers");
-        Problem later = isolation.beside(List.of()).orElseThrow();
+        Problem later = isolation.look().orElseThrow();
         assertThat(later.message()).endsWith("a member answers");
         assertThat(later.since()).isEqualTo(START);
     }
@@ -36,17 +35,14 @@ class IsolationProblemTest {
     void itEndsWithItsReasonAndBeginsAnew() {
         assertThat(afterThePatience()).isPresent();
         why = Optional.empty();
-        assertThat(isolation.beside(List.of())).isEmpty();
+        assertThat(isolation.look()).isEmpty();
 
         why = Optional.of("no answer");
         assertThat(afterThePatience().orElseThrow().since()).isEqualTo(START.plus(IsolationProblem.PATIENCE));
     }
 
     @Test
-    void onlyAProblemWithTheSameReasonTakesItsPlace() {
-        assertThat(afterThePatience(new Problem("cluster", "no answer; still trying", START)))
-                .isEmpty();
-        assertThat(isolation.beside(List.of(new Problem("cluster", "another secret; still trying", START))))
-                .isPresent();
+    void itHasTheObjectThatTheStatusCommandLooksFor() {
+        assertThat(afterThePatience().orElseThrow().object()).isEqualTo("seeds");
     }
 }
