@@ -368,7 +368,10 @@ public final class ControlLoop implements MembershipEvents, AutoCloseable {
             certificateHosts = hosts;
             output.certificateHosts(hosts);
         }
-        output.backendsKnown(registry.backendsToSave(), registry.settled());
+        // A load balancer that has just founded its cluster is settled too, but its backends are still on their way.
+        boolean complete =
+                registry.settled() && known.served() > 0 && registry.spec().equals(inForce);
+        output.backendsKnown(registry.backendsToSave(), complete);
         reportRefusals(registry.refusals());
         status = new ControlStatus(
                 spec.revision(), known, listeners, problemTracker.settle(known.problems(), now), registry.settled());

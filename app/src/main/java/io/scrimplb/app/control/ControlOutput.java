@@ -55,7 +55,7 @@ public interface ControlOutput {
      * Backends that the next run of this process should know, so that it can serve their applications at once.
      *
      * @param backends all of them; usually the same as before
-     * @param complete whether all applications in the cluster are known and in force
+     * @param complete whether all applications in the cluster are known and in force, and one of them has a route and an endpoint
      */
     default void backendsKnown(List<SavedBackend> backends, boolean complete) {}
 

@@ -8,6 +8,7 @@ import io.scrimplb.app.registry.LeasedApplication;
 import io.scrimplb.app.registry.MemberChange;
 import io.scrimplb.app.registry.Problem;
 import io.scrimplb.app.registry.Registry;
+import io.scrimplb.app.registry.SavedBackend;
 import io.scrimplb.app.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -53,6 +54,7 @@ class ControlLoopTest {
     private final AtomicReference<Duration> ahead = new AtomicReference<>(Duration.ZERO);
 
     private volatile Set<String> known = Set.of();
+    private volatile boolean servable;
     private ControlLoop loop;
 
     private ControlLoop start(
@@ -73,6 +75,11 @@ class ControlLoopTest {
             @Override
             public void handlesKnown(Map<String, String> handles) {
                 known = Set.copyOf(handles.values());
+            }
+
+            @Override
+            public void backendsKnown(List<SavedBackend> backends, boolean complete) {
+                servable = complete;
             }
         };
         loop = new ControlLoop(registry, output, new ControlLoop.Timing(swapInterval, retryInterval), clock);
@@ -119,6 +126,31 @@ class ControlLoopTest {
         assertThat(loop.status().revision()).isEqualTo(1);
         assertThat(loop.status().listeners())
                 .containsExactly(new ListenerStatus("8080", "127.0.0.1:8080", "http", true));
+    }
+
+    @Test
+    void aClusterWithoutBackendsIsNoReasonToLetClientsIn() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        loop.viewChanged(view());
+        await().until(() -> loop.status().settled());
+        assertThat(servable).isFalse();
+
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+        await().until(() -> servable);
+    }
+
+    @Test
+    void routesThatStillWaitForTheirSwapAreNoReasonToLetClientsIn() {
+        start(this::record, Duration.ofHours(1), Duration.ofHours(1));
+        loop.viewChanged(view(backend(1)));
+        loop.announced(backend(1), announcement(1, http("blog")), FACTS);
+
+        loop.troubled("a member was refused");
+        await().until(() -> !loop.status().problems().isEmpty());
+
+        assertThat(last().routes()).isEmpty();
+        assertThat(servable).isFalse();
     }
 
     @Test

@@ -63,6 +63,10 @@ final class FreshConnections implements AutoCloseable {
         return answered.get() + ", the slowest took " + slowestNanos.get() / 1_000_000 + " ms";
     }
 
+    long answered() {
+        return answered.get();
+    }
+
     List<String> failures() {
         return List.copyOf(failures);
     }
