@@ -119,6 +119,11 @@ class DayInTheLifeIT {
             second[0].term();
             second[0].awaitExit();
         });
+        step("upgrade a load balancer", ENDS_SESSIONS, () -> {
+            Scrimp old = members.get("lb one");
+            startBalancer("one", "--replace");
+            assertThat(old.awaitExit()).isZero();
+        });
         // From here on, no two hosts agree on the time.
         wrongClocks.putAll(Map.of("three", Duration.ofDays(-2), "two", Duration.ofHours(5)));
         step("restart the only backend of an application", !ENDS_SESSIONS, () -> {
@@ -141,6 +146,25 @@ class DayInTheLifeIT {
         });
 
         assertThat(failed).isEmpty();
+
+        visitors.kill();
+        comeBackAfterAPowerCut();
+    }
+
+    /** All start at the same time, so the machine decides the order. */
+    private void comeBackAfterAPowerCut() throws Exception {
+        for (Scrimp member : members.values()) {
+            member.kill();
+            member.awaitExit();
+        }
+        // No load balancer has this one on its disk.
+        announce("three", "news", 8082, http("news.test"));
+        startBackend("three");
+        for (String host : BALANCERS) {
+            startBalancer(host);
+        }
+        awaitEndpoints("news", "three:8082");
+        awaitEndpoints("shop", "three:8083");
     }
 
     @Test
@@ -177,8 +201,10 @@ class DayInTheLifeIT {
         }
     }
 
-    private Scrimp startBalancer(String host) throws IOException {
-        Scrimp balancer = launch(host, "lb", "--join", address("one"), "--join", address("two"))
+    private Scrimp startBalancer(String host, String... more) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("lb", "--join", address("one"), "--join", address("two")));
+        arguments.addAll(List.of(more));
+        Scrimp balancer = launch(host, arguments.toArray(String[]::new))
                 .environment("SCRIMP_LOAD_BALANCER_CONFIG_TIMEOUTS_DRAIN", DRAIN)
                 .start();
         members.put("lb " + host, balancer);

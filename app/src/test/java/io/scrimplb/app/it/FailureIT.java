@@ -19,7 +19,7 @@ class FailureIT {
     private static final Duration KILLED = Duration.ofSeconds(3);
     private static final Duration HUNG = Duration.ofSeconds(10);
 
-    /** The waits of many threads may add up to more than the time that has passed. So only this much is forgiven. */
+    /** The waits of many threads may add up to more than the time that has passed. So at most this is forgiven, and no more than the limit itself. */
     private static final Duration MOST_CPU_WAIT = Duration.ofSeconds(5);
 
     private static final int KILLS = TestSize.of(1, 3);
@@ -136,7 +136,7 @@ class FailureIT {
     private static Duration extended(Duration limit, CpuWait wait) {
         Duration waited = wait.soFar();
         Figures.tell("waits for a processor meanwhile", waited);
-        return limit.plus(Collections.min(List.of(waited, MOST_CPU_WAIT)));
+        return limit.plus(Collections.min(List.of(waited, limit, MOST_CPU_WAIT)));
     }
 
     private static Duration awaitEndpoints(Site.Balancer balancer, int count) {

@@ -3,12 +3,17 @@ package io.scrimplb.app.registry;
 import static io.scrimplb.app.registry.TestCluster.http;
 import static io.scrimplb.app.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
+import java.time.ZoneOffset;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -46,6 +51,27 @@ class RegistryClusterEventsTest {
         assertThat(condition("lb2")).isEqualTo(MemberStatus.Condition.PRESENT);
         assertThat(events(cluster.leave("lb2"))).containsExactly("LOAD_BALANCER leave");
         assertThat(cluster.registry.spec().revision()).isEqualTo(revision);
+    }
+
+    @Test
+    void aChangeIsNotLostIfDerivingTheRoutesFails() {
+        AtomicBoolean failing = new AtomicBoolean();
+        InstantSource clock = () -> {
+            if (failing.getAndSet(false)) {
+                throw new IllegalStateException("a fault");
+            }
+            return cluster.clock.instant();
+        };
+        Registry registry = new Registry(
+                TestCluster.policy(List.of()), clock.withZone(ZoneOffset.UTC), TestCluster.NO_CERTIFICATES);
+        registry.view(cluster.currentView());
+        assertThat(registry.spec().routes()).isEmpty();
+        cluster.announceTo(registry, "web1", Claims.UNLIMITED, http("blog"));
+
+        failing.set(true);
+        assertThatThrownBy(registry::spec).hasMessage("a fault");
+
+        assertThat(TestCluster.endpoints(registry, "blog")).containsExactly("web1");
     }
 
     @Test

@@ -6,9 +6,11 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.ResettingEndpoint;
+import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetSocketAddress;
+import java.net.ServerSocket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -71,6 +73,21 @@ class SilentHostTest {
         // The kernel may need a moment to close the port.
         await().until(() -> !accepts(slowAddress));
         assertAnsweredByTheSame(client, "POST");
+    }
+
+    @Test
+    void aRequestThatCannotBeRepeatedEndsWhenItsHostIsFoundSilent() throws Exception {
+        ServerSocket host = proxy.with(SilentAddress.listen());
+        InetSocketAddress address = (InetSocketAddress) host.getLocalSocketAddress();
+        proxy.start(SpecBuilder.webTo(address));
+        RawClient client = proxy.client().send("POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n");
+        assertThat(proxy.with(host.accept()).getInputStream().read()).isEqualTo('P');
+        proxy.with(SilentAddress.of(host));
+
+        assertThat(accepts(address)).isFalse();
+
+        // The client's patience is shorter than the proxy's timeout for an answer.
+        assertThat(client.response("POST").status()).isEqualTo(504);
     }
 
     @Test

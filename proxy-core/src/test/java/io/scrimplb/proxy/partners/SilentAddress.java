@@ -21,8 +21,8 @@ public final class SilentAddress implements AutoCloseable {
     private final ServerSocket server;
     private final List<Socket> fillers = new ArrayList<>();
 
-    private SilentAddress() throws IOException {
-        server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    private SilentAddress(ServerSocket server) throws IOException {
+        this.server = server;
         while (fillers.size() < MOST_FILLERS) {
             Socket filler = new Socket();
             try {
@@ -38,10 +38,20 @@ public final class SilentAddress implements AutoCloseable {
 
     public static SilentAddress open() {
         try {
-            return new SilentAddress();
+            return of(listen());
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    /** A socket that can accept connections first, and fall silent later by {@link #of}. */
+    public static ServerSocket listen() throws IOException {
+        return new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    }
+
+    /** Makes a socket from {@link #listen} silent. */
+    public static SilentAddress of(ServerSocket server) throws IOException {
+        return new SilentAddress(server);
     }
 
     public InetSocketAddress address() {
