@@ -1,12 +1,11 @@
 package io.scrimplb.app.acme;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.scrimplb.app.certificates.JdkCrypto;
 import io.scrimplb.app.certificates.Pem;
+import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -78,7 +77,7 @@ public final class Pebble implements AutoCloseable {
             throws Exception {
         if (!Files.isExecutable(Path.of("/usr/bin/pebble"))) {
             String reason = "the authority for tests is not installed (Debian package pebble)";
-            return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
+            return Prerequisite.missing(reason);
         }
         int port = RefusingAddress.portForLater();
         int management = RefusingAddress.portForLater();

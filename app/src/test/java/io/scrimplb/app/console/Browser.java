@@ -1,8 +1,6 @@
 package io.scrimplb.app.console;
 
-import static org.assertj.core.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
-
+import io.scrimplb.testing.Prerequisite;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -38,7 +36,7 @@ final class Browser implements AutoCloseable {
         File chromedriver = new File("/usr/bin/chromedriver");
         if (!chromium.canExecute() || !chromedriver.canExecute()) {
             String reason = "the browser is missing: apt-get install chromium chromium-driver";
-            return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
+            return Prerequisite.missing(reason);
         }
         ChromeOptions options = new ChromeOptions();
         options.setBinary(chromium);

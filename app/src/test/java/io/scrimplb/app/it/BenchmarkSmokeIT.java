@@ -1,11 +1,10 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,6 +97,6 @@ class BenchmarkSmokeIT {
 
     /** Where a tool is missing; a build that counts has all of them. */
     private static <T> T skip(String reason) {
-        return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
+        return Prerequisite.missing(reason);
     }
 }

@@ -1,10 +1,9 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -167,7 +166,7 @@ class BigBodiesIT {
             return client;
         } catch (IOException e) {
             String reason = "nghttp is missing: apt-get install nghttp2-client";
-            return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
+            return Prerequisite.missing(reason);
         }
     }
 

@@ -1,8 +1,8 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.scrimplb.testing.Prerequisite;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -38,8 +38,7 @@ final class Capture implements AutoCloseable {
     static Capture startOrSkip(Fabric fabric, String host, Path file) throws IOException {
         if (!Files.isExecutable(Path.of("/usr/bin/tcpdump"))) {
             String reason = "what goes over the wire cannot be looked at: tcpdump is not installed";
-            assertThat(System.getenv("CI")).as(reason).isNotEqualTo("true");
-            return abort(reason);
+            return Prerequisite.missing(reason);
         }
         List<String> command = new ArrayList<>(fabric.on(host));
         command.addAll(List.of(

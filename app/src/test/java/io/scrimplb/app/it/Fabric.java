@@ -1,8 +1,8 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -64,8 +64,7 @@ final class Fabric implements AutoCloseable {
         } catch (IOException | RuntimeException | AssertionError e) {
             String reason = "network namespaces cannot be made here (needs root and iproute2): "
                     + String.valueOf(e.getMessage()).replaceAll("\\s+", " ");
-            assertThat(System.getenv("CI")).as(reason).isNotEqualTo("true");
-            return abort(reason);
+            return Prerequisite.missing(reason);
         }
     }
 

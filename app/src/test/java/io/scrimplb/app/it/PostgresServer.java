@@ -1,9 +1,8 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
 
+import io.scrimplb.testing.Prerequisite;
 import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -100,7 +99,7 @@ final class PostgresServer implements AutoCloseable {
         File[] versions = new File("/usr/lib/postgresql").listFiles(one -> new File(one, "bin/initdb").exists());
         if (versions == null || versions.length == 0) {
             String reason = "PostgreSQL is missing: apt-get install postgresql";
-            return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
+            return Prerequisite.missing(reason);
         }
         return Arrays.stream(versions)
                 .max(Comparator.naturalOrder())

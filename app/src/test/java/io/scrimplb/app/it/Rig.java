@@ -1,12 +1,11 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.fail;
 import static org.junit.jupiter.api.Assertions.assertAll;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.TestSize;
 import java.io.File;
 import java.io.IOException;
@@ -206,7 +205,7 @@ final class Rig implements AfterEachCallback {
             }
         }
         String reason = program + " is missing: apt-get install " + debianPackage;
-        return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
+        return Prerequisite.missing(reason);
     }
 
     private Scrimp launch(String name, List<String> command, Path directory, Map<String, String> environment)

@@ -1,8 +1,6 @@
 package io.scrimplb.app.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assertions.fail;
-import static org.junit.jupiter.api.Assumptions.abort;
 
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.certificates.CertificateRegistry;
@@ -30,6 +28,7 @@ import io.scrimplb.proxy.telemetry.MetricNames;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.seed.PushResult;
+import io.scrimplb.testing.Prerequisite;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -188,7 +187,7 @@ class MetricsPageTest {
                     .start();
         } catch (IOException e) {
             String reason = "promtool is not installed (Debian package prometheus)";
-            return "true".equals(System.getenv("CI")) ? fail(reason) : abort(reason);
+            return Prerequisite.missing(reason);
         }
         String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         assertThat(process.waitFor()).as(output).isZero();

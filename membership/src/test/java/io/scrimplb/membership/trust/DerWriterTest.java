@@ -1,10 +1,10 @@
 package io.scrimplb.membership.trust;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
@@ -72,7 +72,7 @@ class DerWriterTest {
 
     @Test
     void opensslReadsTheCertificate(@TempDir Path directory) throws Exception {
-        assumeTrue(openssl("version").isPresent(), "openssl is not installed");
+        Prerequisite.program("openssl");
         JoinToken token = JoinToken.create(
                 SECRET,
                 Role.BACKEND,

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.testing.Prerequisite;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +89,7 @@ class EarlyAnswerTest {
     @ParameterizedTest
     @ValueSource(strings = {"--http1.1", "--http2", "--http2-prior-knowledge"})
     void curlShowsTheStatus(String version, @TempDir Path directory) throws Exception {
-        ThisMachine.has("curl");
+        Prerequisite.program("curl");
         start(TlsEngine.AUTO);
         Path upload = Files.write(directory.resolve("upload"), new byte[UPLOAD_BYTES]);
         String url = version.equals("--http2-prior-knowledge")

@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,9 +21,11 @@ final class FewPortsTest {
 
     @Test
     void requestsWaitForAConnectionAndTheLogNamesTheCause() throws IOException {
-        ThisMachine.has("unshare");
-        ThisMachine.has("ip");
-        assumeTrue(inNamespace("echo works").startsWith("works"), "no network namespace can be made here");
+        Prerequisite.program("unshare");
+        Prerequisite.program("ip");
+        if (!inNamespace("echo works").startsWith("works")) {
+            Prerequisite.missing("no network namespace can be made here");
+        }
         Path java = Path.of(System.getProperty("java.home"), "bin", "java");
 
         String said = inNamespace("ip link set lo up; echo 40000 " + (40000 + FewPorts.PORTS - 1)

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.ForeignServer;
+import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -33,7 +34,7 @@ class ForeignHttp2Test {
     /** nginx as the endpoint. It accepts at most 128 streams and 1000 requests for each connection. */
     @BeforeEach
     void nginx() throws Exception {
-        ForeignServer.assumeInstalled("nginx", "-v");
+        Prerequisite.program("nginx");
         int port = RefusingAddress.portForLater();
         file = Files.write(directory.resolve("file"), BodyBytes.of(5, FILE_BYTES));
         StringBuilder config = new StringBuilder("daemon off;\nmaster_process off;\npid " + directory
@@ -78,7 +79,7 @@ class ForeignHttp2Test {
 
     @Test
     void curlGetsAndPutsByEitherVersion() throws Exception {
-        ForeignServer.assumeInstalled("curl", "--version");
+        Prerequisite.program("curl");
         for (String version : new String[] {"--http1.1", "--http2-prior-knowledge"}) {
             String[] curl = {"curl", "--silent", "--show-error", "--fail", "--max-time", "30", version};
 
@@ -99,7 +100,7 @@ class ForeignHttp2Test {
 
     @Test
     void nghttpGetsSeveralFilesOverOneConnection() throws Exception {
-        ForeignServer.assumeInstalled("nghttp", "--version");
+        Prerequisite.program("nghttp");
 
         String told = run("nghttp", "--stat", "--no-push", "--null-out", "--timeout=30", "-m20", url("/file"));
 
@@ -109,7 +110,7 @@ class ForeignHttp2Test {
 
     @Test
     void h2loadSendsThousandsOfRequestsWhileNginxChangesItsConnections() throws Exception {
-        ForeignServer.assumeInstalled("h2load", "--version");
+        Prerequisite.program("h2load");
 
         String told = run("h2load", "-n2000", "-c4", "-m50", "-T30", url("/says"));
 

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.spec.ProxyProtocol;
+import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,7 +36,7 @@ class ForeignProxyHeaderTest {
     }
 
     private void haproxy(String config, int... ports) throws Exception {
-        ForeignServer.assumeInstalled("haproxy", "-v");
+        Prerequisite.program("haproxy");
         String defaults = "defaults\n  timeout connect 5s\n  timeout client 20s\n  timeout server 20s\n";
         Path file = Files.writeString(directory.resolve("haproxy.cfg"), defaults + config);
         proxy.with(
@@ -104,7 +105,7 @@ class ForeignProxyHeaderTest {
 
     @Test
     void nginxBehindUnderstands() throws Exception {
-        ForeignServer.assumeInstalled("nginx", "-v");
+        Prerequisite.program("nginx");
         int port = RefusingAddress.portForLater();
         StringBuilder config = new StringBuilder("daemon off;\nmaster_process off;\npid " + directory
                 + "/nginx.pid;\nerror_log stderr;\nevents {}\nhttp {\n  access_log off;\n");
@@ -138,7 +139,7 @@ class ForeignProxyHeaderTest {
 
     @Test
     void curlInFrontIsUnderstood() throws Exception {
-        ForeignServer.assumeInstalled("curl", "--version");
+        Prerequisite.program("curl");
         RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
         proxy.start(SpecBuilder.webTo(endpoint.address()).trusted("127.0.0.0/8").trusted("::1/128"));
         Process curl = new ProcessBuilder(

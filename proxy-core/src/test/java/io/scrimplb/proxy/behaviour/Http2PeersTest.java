@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -56,8 +57,9 @@ class Http2PeersTest {
                     .redirectOutput(output.toFile())
                     .start();
         } catch (IOException missing) {
-            Assumptions.abort(command[0] + " is not installed");
-            return "";
+            String reason = command[0] + " is not installed";
+            // Debian has no h2spec, so CI cannot install it.
+            return command[0].equals("h2spec") ? Assumptions.abort(reason) : Prerequisite.missing(reason);
         }
         assertThat(process.waitFor(100, TimeUnit.SECONDS))
                 .as(command[0] + " ends")

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -26,7 +27,7 @@ final class OpenSslProbeTest {
 
     @BeforeEach
     void openssl() {
-        ThisMachine.has("openssl");
+        Prerequisite.program("openssl");
     }
 
     private String probe(TlsEngine engine, String... options) throws Exception {

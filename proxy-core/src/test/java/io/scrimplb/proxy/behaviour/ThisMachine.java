@@ -4,10 +4,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.transport.SocketApi;
-import java.io.File;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.List;
 
 /** Checks what the machine offers, and skips tests that need more. */
 public final class ThisMachine {
@@ -25,12 +21,5 @@ public final class ThisMachine {
     private static void assumeThere(SocketApi api) {
         String missing = api.missing();
         assumeTrue(missing == null, () -> "no " + api + " on this machine: " + missing);
-    }
-
-    /** Skips a test if the program is not installed. */
-    static void has(String program) {
-        boolean installed = List.of(System.getenv("PATH").split(File.pathSeparator)).stream()
-                .anyMatch(entry -> Files.isExecutable(Path.of(entry, program)));
-        assumeTrue(installed, "there is no " + program);
     }
 }

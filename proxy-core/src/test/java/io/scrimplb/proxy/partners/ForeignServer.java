@@ -7,7 +7,6 @@ import java.net.Socket;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Assumptions;
 
 /** Another server, such as nginx, which runs as a separate process until this is closed. */
 public final class ForeignServer implements AutoCloseable {
@@ -17,22 +16,6 @@ public final class ForeignServer implements AutoCloseable {
 
     private ForeignServer(Process process) {
         this.process = process;
-    }
-
-    /** Skips the test if the program is not installed. */
-    public static void assumeInstalled(String program, String versionFlag) {
-        boolean found;
-        try {
-            found = new ProcessBuilder(program, versionFlag)
-                            .redirectErrorStream(true)
-                            .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                            .start()
-                            .waitFor()
-                    == 0;
-        } catch (IOException | InterruptedException absent) {
-            found = false;
-        }
-        Assumptions.assumeTrue(found, program + " is not installed");
     }
 
     /**
