@@ -79,7 +79,7 @@ public enum SocketApi {
     IoHandlerFactory ioHandlers() {
         return switch (this) {
             case EPOLL -> PatchedEpoll.factory();
-            case IO_URING -> IoUringIoHandler.newFactory();
+            case IO_URING -> loop -> new PatchedUring(IoUringIoHandler.newFactory(), loop);
             case NIO -> NioIoHandler.newFactory();
         };
     }
