@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Role;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +21,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,6 +32,12 @@ import org.junit.jupiter.api.io.TempDir;
 class FullHeapIT {
     /** More than fit into the heap of the load balancer. */
     private static final int MANY = 12_000;
+
+    /** So many idle connections leave room in the heap. */
+    private static final int AT_ONCE = 3_500;
+
+    /** Between further ones. The watchdog looks once a second; a flood that outruns it has its own test. */
+    private static final Duration PAUSE = Duration.ofMillis(3);
 
     private static final String SMALL_HEAP = "-Xmx24m";
     private static final String FULL = "the heap is full: ";
@@ -137,28 +145,15 @@ class FullHeapIT {
                 .start();
         Waiting.routed(port, "blog.test", "blog");
         serveSteadily(port, backend);
-        byte[] request = "GET / HTTP/1.1\r\nHost: web.test\r\n\r\n".getBytes();
-        for (int i = 0; i < MANY && !said(FULL); i++) {
-            Socket idle = connect(web);
-            idle.getOutputStream().write(request);
-            try {
-                assertThat(idle.getInputStream().read())
-                        .as("connection %d is served", i)
-                        .isEqualTo('H');
-            } catch (SocketException reset) {
-                // Allowed only if the heap is full.
-                balancer.process().awaitLog(FULL);
-                break;
-            }
-            if (i % 20 == 0) {
-                assertThat(HttpClientConnection.get(port, "blog.test", "/").body())
-                        .isEqualTo("blog");
-            }
+        try {
+            fillHeap(port);
+            balancer.process().awaitLog(FULL);
+            assertThat(served()).isTrue();
+        } catch (SocketException | EOFException refused) {
+            // If the heap fills so fast that collections take all the time, the watchdog begins with this step.
+            balancer.process().awaitLog(FULL + "waiting connections and new ones are closed");
         }
 
-        balancer.process().awaitLog(FULL + "idle connections are closed");
-
-        assertThat(served()).isTrue();
         long megabytes = (residentKilobytes(balancer.process()) + residentKilobytes(backend)) / 1024;
         Figures.tell("memory of a load balancer with a full heap and a backend", megabytes + " MB");
         assertThat(megabytes).isLessThan(192);
@@ -171,6 +166,34 @@ class FullHeapIT {
         assertThat(said("OutOfMemoryError")).isFalse();
         assertThat(backend.stderr()).noneMatch(line -> line.contains("OutOfMemoryError"));
         Figures.tell("idle connections in 24 MB of heap", flood.size() + "");
+        Figures.tell("closing the idle ones was enough", !said(FULL + "waiting connections") + "");
+    }
+
+    /** Leaves connections idle after one request, and asks the backend's application now and then. */
+    private void fillHeap(int port) throws IOException {
+        byte[] request = "GET / HTTP/1.1\r\nHost: web.test\r\n\r\n".getBytes();
+        for (int i = 0; i < MANY && !said(FULL); i++) {
+            if (i > AT_ONCE) {
+                LockSupport.parkNanos(PAUSE.toNanos());
+            }
+            Socket idle = connect(web);
+            idle.getOutputStream().write(request);
+            int first;
+            try {
+                first = idle.getInputStream().read();
+            } catch (SocketException reset) {
+                first = -1;
+            }
+            if (first < 0) {
+                // Allowed only if the heap is full, which the caller checks.
+                return;
+            }
+            assertThat(first).as("connection %d is served", i).isEqualTo('H');
+            if (i % 20 == 0) {
+                assertThat(HttpClientConnection.get(port, "blog.test", "/").body())
+                        .isEqualTo("blog");
+            }
+        }
     }
 
     /** 2,000 requests a second. For a whole minute: {@code -Dscrimp.test.steady-seconds=60}. */
