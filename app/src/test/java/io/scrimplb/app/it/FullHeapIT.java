@@ -36,8 +36,8 @@ class FullHeapIT {
     /** So many idle connections leave room in the heap. */
     private static final int AT_ONCE = 3_500;
 
-    /** Between further ones. The watchdog looks once a second; a flood that outruns it has its own test. */
-    private static final Duration PAUSE = Duration.ofMillis(3);
+    /** The least time from one further connection to the next. The watchdog looks once a second; a flood that outruns it has its own test. */
+    private static final Duration PERIOD = Duration.ofMillis(3);
 
     private static final String SMALL_HEAP = "-Xmx24m";
     private static final String FULL = "the heap is full: ";
@@ -81,6 +81,8 @@ class FullHeapIT {
                 config -> {
                     ObjectNode settings = config.putObject("load-balancer-config");
                     settings.putObject("limits").put("connections-per-client", MANY);
+                    // On a busy machine, the usual timeout would close idle connections as fast as they come.
+                    settings.putObject("timeouts").put("client-idle", "1h");
                     ArrayNode backends = settings.putArray("static-backends");
                     backends.addObject()
                             .put("name", "web")
@@ -172,10 +174,12 @@ class FullHeapIT {
     /** Leaves connections idle after one request, and asks the backend's application now and then. */
     private void fillHeap(int port) throws IOException {
         byte[] request = "GET / HTTP/1.1\r\nHost: web.test\r\n\r\n".getBytes();
+        long next = System.nanoTime();
         for (int i = 0; i < MANY && !said(FULL); i++) {
             if (i > AT_ONCE) {
-                LockSupport.parkNanos(PAUSE.toNanos());
+                LockSupport.parkNanos(next - System.nanoTime());
             }
+            next = System.nanoTime() + PERIOD.toNanos();
             Socket idle = connect(web);
             idle.getOutputStream().write(request);
             int first;
