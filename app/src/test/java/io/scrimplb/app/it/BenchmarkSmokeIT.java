@@ -79,7 +79,7 @@ class BenchmarkSmokeIT {
                 "--out=" + results);
         int exit = benchmark.awaitExit(Duration.ofSeconds(LIMIT_SECONDS));
         if (exit == MISSING) {
-            return skip(String.join(" ", benchmark.stderr()));
+            return Prerequisite.missing(String.join(" ", benchmark.stderr()));
         }
         assertThat(exit).as(benchmark.report()).isZero();
         return benchmark;
@@ -91,12 +91,7 @@ class BenchmarkSmokeIT {
         try {
             return rig.closing(new Scrimp("the benchmark", new ProcessBuilder(command).start()));
         } catch (IOException e) {
-            return skip("python3 is missing: apt-get install python3");
+            return Prerequisite.missing("python3 is missing: apt-get install python3");
         }
-    }
-
-    /** Where a tool is missing; a build that counts has all of them. */
-    private static <T> T skip(String reason) {
-        return Prerequisite.missing(reason);
     }
 }

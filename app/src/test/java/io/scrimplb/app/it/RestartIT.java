@@ -11,6 +11,7 @@ import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -129,6 +130,7 @@ class RestartIT {
                 new FreshConnections("web.test", REQUESTS_PER_SECOND, () -> new HttpClientConnection(port)));
 
         awaitAnswers(load);
+        Waiting.until("it is on disk before the end", () -> Files.exists(state.resolve("cluster/backends.json")));
         first.process().term();
         first.process().awaitExit();
         Site.Balancer second = site.again(first);

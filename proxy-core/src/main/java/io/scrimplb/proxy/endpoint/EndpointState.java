@@ -15,6 +15,9 @@ public final class EndpointState {
     /** A connection whose first packet was lost takes longer than this (RFC 6298, 2.1). */
     private static final long LOST_PACKET_NANOS = 800_000_000L;
 
+    /** Precision of {@link #isHeardSince}. Else the processors would pass this object around for every request. */
+    private static final long HEARD_STEP_NANOS = 10_000_000L;
+
     private final EndpointHealth health = new EndpointHealth();
     private final ConnectPatience connectPatience = new ConnectPatience();
     private final ResponseTime responseTime = new ResponseTime();
@@ -28,6 +31,7 @@ public final class EndpointState {
     /** The fault that was logged last; empty after a successful connect. */
     private volatile String fault = "";
 
+    private volatile long heardNanos = System.nanoTime() - HEARD_STEP_NANOS;
     private volatile boolean retired;
     private volatile @Nullable SlowStart slowStart;
 
@@ -108,6 +112,7 @@ public final class EndpointState {
      * @param nowNanos as {@link System#nanoTime()}
      */
     public void connected(long nowNanos) {
+        heard(nowNanos);
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
             // It is only far away. Another endpoint may always be quicker, so nobody else would learn that.
@@ -116,6 +121,22 @@ public final class EndpointState {
         if (!fault.isEmpty()) {
             fault = "";
         }
+    }
+
+    /**
+     * It has accepted a connection or begun a response.
+     *
+     * @param nowNanos as {@link System#nanoTime()}
+     */
+    public void heard(long nowNanos) {
+        if (nowNanos - heardNanos >= HEARD_STEP_NANOS) {
+            heardNanos = nowNanos;
+        }
+    }
+
+    /** Whether it was {@link #heard} after a time. May overlook the first 10 ms after that time. */
+    public boolean isHeardSince(long nanos) {
+        return heardNanos - nanos > 0;
     }
 
     /**

@@ -318,7 +318,7 @@ public final class EndpointSearch {
         if (request.done()) {
             attempt.waiting(request.endNanos());
         }
-        return resources.context().isGivenUp(endpoint.counters().backend(), nowNanos);
+        return resources.context().isGivenUp(endpoint, nowNanos);
     }
 
     /** Whether another endpoint may be tried that is fit for requests. */

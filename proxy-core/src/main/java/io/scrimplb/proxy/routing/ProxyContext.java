@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -21,12 +22,15 @@ public final class ProxyContext {
     private static final int BEGUN = 0;
     private static final int ENDED = 1;
 
+    /** @param untilNanos requests are taken back until then */
+    private record Silence(long sinceNanos, long untilNanos) {}
+
     private final Supplier<Snapshot> snapshots;
     private final AccessLog accessLog;
     private final ApplicationCounters unattributed;
     private final StripedCounters activity;
-    /** Endpoints that do not answer any more, by their label, with the time until which requests are taken back from them. */
-    private final Map<String, Long> unanswering = new ConcurrentHashMap<>();
+    /** Endpoints that do not answer any more, by their label. */
+    private final Map<String, Silence> unanswering = new ConcurrentHashMap<>();
 
     private final EndpointTrials trials = new EndpointTrials();
     private volatile TrustedNetworks parents = TrustedNetworks.NONE;
@@ -65,19 +69,23 @@ public final class ProxyContext {
         return trials;
     }
 
-    /** Takes back the requests that wait for an endpoint that does not answer any more. */
-    public void giveUp(String endpoint, long nowNanos) {
-        unanswering.values().removeIf(until -> nowNanos - until >= 0);
-        unanswering.put(endpoint, nowNanos + GIVE_UP_NANOS);
+    /**
+     * Takes back the requests that wait for an endpoint that does not answer any more.
+     *
+     * @param sinceNanos when it was first asked in vain, as {@link System#nanoTime()}
+     */
+    public void giveUp(String endpoint, long sinceNanos, long nowNanos) {
+        unanswering.values().removeIf(silence -> nowNanos - silence.untilNanos() >= 0);
+        unanswering.put(endpoint, new Silence(sinceNanos, nowNanos + GIVE_UP_NANOS));
     }
 
-    /** Whether requests that wait for this endpoint have to be taken back. */
-    public boolean isGivenUp(String endpoint, long nowNanos) {
+    /** Whether requests that wait for this endpoint have to be taken back. Not if it has been heard since it was asked. */
+    public boolean isGivenUp(EndpointState endpoint, long nowNanos) {
         if (unanswering.isEmpty()) {
             return false;
         }
-        Long until = unanswering.get(endpoint);
-        return until != null && nowNanos - until < 0;
+        Silence silence = unanswering.get(endpoint.counters().backend());
+        return silence != null && nowNanos - silence.untilNanos() < 0 && !endpoint.isHeardSince(silence.sinceNanos());
     }
 
     /** An exchange or a TCP session began on this loop. */

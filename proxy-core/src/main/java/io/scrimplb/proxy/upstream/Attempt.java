@@ -225,6 +225,7 @@ public final class Attempt {
         Endpoint endpoint = current;
         if (endpoint != null) {
             status = responseStatus;
+            endpoint.state().heard(loop.now());
             endpoint.state().counters().responded(loop.index(), loop.now() - begunNanos, loop.now());
             endpoint.state().responseTime().observe(loop.now() - askedNanos, responseStatus >= 500, loop.now());
             trials.responded(upstream, endpoint, responseStatus, loop.now() - askedNanos, client, loop.now());

@@ -11,6 +11,8 @@ import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -23,6 +25,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class SilentHostTest {
     /** Long enough for event loops to check their exchanges several times. */
     private static final Duration LOOKS = Duration.ofMillis(4 * Loop.SWEEP_MILLIS);
+
+    private static final String POST = "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n";
+    private static final byte[] DONE = "HTTP/1.1 204 No Content\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -80,7 +85,7 @@ class SilentHostTest {
         ServerSocket host = proxy.with(SilentAddress.listen());
         InetSocketAddress address = (InetSocketAddress) host.getLocalSocketAddress();
         proxy.start(SpecBuilder.webTo(address));
-        RawClient client = proxy.client().send("POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n");
+        RawClient client = proxy.client().send(POST);
         assertThat(proxy.with(host.accept()).getInputStream().read()).isEqualTo('P');
         proxy.with(SilentAddress.of(host));
 
@@ -88,6 +93,29 @@ class SilentHostTest {
 
         // The client's patience is shorter than the proxy's timeout for an answer.
         assertThat(client.response("POST").status()).isEqualTo(504);
+    }
+
+    @Test
+    void aHostThatHasAnsweredSinceAProbeBeganKeepsItsRequests() throws Exception {
+        ServerSocket host = proxy.with(SilentAddress.listen());
+        InetSocketAddress address = (InetSocketAddress) host.getLocalSocketAddress();
+        proxy.start(SpecBuilder.webTo(address));
+        RawClient quick = proxy.client().send(POST);
+        Socket first = proxy.with(host.accept());
+        RawClient late = proxy.client().send(POST);
+        Socket second = proxy.with(host.accept());
+        assertThat(second.getInputStream().read()).isEqualTo('P');
+        proxy.with(SilentAddress.of(host));
+
+        CompletableFuture<Boolean> accepted = new CompletableFuture<>();
+        proxy.server().reach(address, Duration.ofSeconds(5), accepted::complete);
+        first.getOutputStream().write(DONE);
+        assertThat(quick.response("POST").status()).isEqualTo(204);
+        assertThat(accepted.get()).isFalse();
+
+        await().during(LOOKS).until(() -> proxy.server().activeExchanges() == 1);
+        second.getOutputStream().write(DONE);
+        assertThat(late.response("POST").status()).isEqualTo(204);
     }
 
     @Test

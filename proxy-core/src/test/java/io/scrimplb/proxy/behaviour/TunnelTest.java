@@ -205,7 +205,7 @@ final class TunnelTest {
     }
 
     @Test
-    void aConnectionThatFallsSilentIsReplaced() throws Exception {
+    void aConnectionThatFallsSilentIsReplacedAndItsHostIsNotTakenForDead() throws Exception {
         AtomicInteger relayed = new AtomicInteger();
         AtomicInteger forgottenBelow = new AtomicInteger();
         AcceptingSocket nat = proxy.with(AcceptingSocket.start("nat", (inside, number) -> {
@@ -219,12 +219,17 @@ final class TunnelTest {
             }
         }));
         tunnel.startBackend(Long.MAX_VALUE, nat.address());
-        proxy.swap(SpecBuilder.webTo(named("home")).connect(PATIENCE));
+        InetSocketAddress home = named("home");
+        proxy.swap(SpecBuilder.webTo(home).connect(PATIENCE));
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("home");
         await().atMost(PATIENCE).until(() -> relayed.get() >= 3);
 
         int old = relayed.get();
         forgottenBelow.set(old);
+
+        CompletableFuture<Boolean> accepted = new CompletableFuture<>();
+        proxy.server().reach(home, Duration.ofSeconds(10), accepted::complete);
+        assertThat(accepted.get()).as("a probe that began in the silence").isTrue();
 
         // The load balancer closes those that are replaced, so no kept connection leads into one.
         await().atMost(PATIENCE).until(() -> tunnel.made() >= old + 3 && tunnel.connections() == 3);
