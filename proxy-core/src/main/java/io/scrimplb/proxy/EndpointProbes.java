@@ -3,7 +3,6 @@ package io.scrimplb.proxy;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.transport.ConnectFailures;
@@ -11,42 +10,71 @@ import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 
-/** Connects to endpoints to find out whether they accept connections, and closes these connections immediately. */
-record EndpointProbes(EventLoops loops, ProxyContext context) {
-    /** The last of so many parts of a probe's time belongs to a second connect. */
-    private static final int PARTS = 5;
+/**
+ * Connects to endpoints to find out whether they accept connections, and closes these connections immediately. A connection that is
+ * accepted answers all open probes of its endpoint. Else one that began in an outage would still fail after the host is back. Thread-safe.
+ */
+final class EndpointProbes {
+    private final EventLoops loops;
+    private final ProxyContext context;
+
+    /** Those that have no result yet. Guarded by this. */
+    private final Map<InetSocketAddress, List<Probe>> open = new HashMap<>();
+
+    private record Probe(long begunNanos, Consumer<Boolean> answer) {}
+
+    EndpointProbes(EventLoops loops, ProxyContext context) {
+        this.loops = loops;
+        this.context = context;
+    }
 
     /** See {@link ProxyServer#reach}. */
     void reach(InetSocketAddress endpoint, Duration timeout, Consumer<Boolean> answer) {
-        long begunNanos = System.nanoTime();
-        Consumer<Throwable> failed = cause -> {
-            if (ConnectFailures.isSilent(cause)) {
-                context.giveUp(Endpoint.label(endpoint), begunNanos, System.nanoTime());
-            }
-            answer.accept(!ConnectFailures.blameEndpoint(cause));
-        };
-        Duration second = timeout.dividedBy(PARTS);
-        connect(endpoint, timeout.minus(second), answer, cause -> {
-            if (cause instanceof ConnectTimeoutException) {
-                // That is old news. The host may be back since the last packet was sent, or have a new tunnel.
-                connect(endpoint, second, answer, failed);
-            } else {
-                failed.accept(cause);
-            }
-        });
-    }
-
-    private void connect(
-            InetSocketAddress endpoint, Duration timeout, Consumer<Boolean> answer, Consumer<Throwable> failed) {
+        Probe probe = new Probe(System.nanoTime(), answer);
+        add(endpoint, probe);
         ChannelHandler closing = new ChannelInboundHandlerAdapter() {
             @Override
             public void channelActive(ChannelHandlerContext ctx) {
                 ctx.close();
-                answer.accept(true);
+                context.answers(Endpoint.label(endpoint));
+                takeAll(endpoint).forEach(each -> each.answer().accept(true));
             }
         };
-        loops.dialer().connect(loops.loops().get(0), new Dial(endpoint, timeout, null), closing, failed);
+        loops.dialer().connect(loops.loops().get(0), new Dial(endpoint, timeout, null), closing, cause -> {
+            if (!take(endpoint, probe)) {
+                return;
+            }
+            if (ConnectFailures.isSilent(cause)) {
+                context.giveUp(Endpoint.label(endpoint), probe.begunNanos(), System.nanoTime());
+            }
+            answer.accept(!ConnectFailures.blameEndpoint(cause));
+        });
+    }
+
+    private synchronized void add(InetSocketAddress endpoint, Probe probe) {
+        open.computeIfAbsent(endpoint, none -> new ArrayList<>()).add(probe);
+    }
+
+    private synchronized List<Probe> takeAll(InetSocketAddress endpoint) {
+        return Objects.requireNonNullElse(open.remove(endpoint), List.of());
+    }
+
+    /** Returns false if the probe has its result already. */
+    private synchronized boolean take(InetSocketAddress endpoint, Probe probe) {
+        List<Probe> probes = open.get(endpoint);
+        if (probes == null || !probes.remove(probe)) {
+            return false;
+        }
+        if (probes.isEmpty()) {
+            open.remove(endpoint);
+        }
+        return true;
     }
 }

@@ -301,8 +301,8 @@ public final class ProxyServer implements AutoCloseable {
 
     /**
      * Tests whether an endpoint accepts connections. If its host does not answer, requests that wait for the endpoint are sent
-     * to another one, or get 504 if they must not be repeated. They stay if the endpoint has answered anybody else since the
-     * test began.
+     * to another one, or get 504 if they must not be repeated. They stay if, since the test began, the endpoint has passed
+     * another test, or has accepted or answered another request of their application.
      *
      * @param answer receives the result on an event loop; must not block
      */

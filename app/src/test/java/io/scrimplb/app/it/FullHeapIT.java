@@ -34,7 +34,7 @@ class FullHeapIT {
     private static final int MANY = 12_000;
 
     /** So many idle connections leave room in the heap. */
-    private static final int AT_ONCE = 3_500;
+    private static final int UNPACED = 3_500;
 
     /** The least time from one further connection to the next. The watchdog looks once a second; a flood that outruns it has its own test. */
     private static final Duration PERIOD = Duration.ofMillis(3);
@@ -152,7 +152,7 @@ class FullHeapIT {
             balancer.process().awaitLog(FULL);
             assertThat(served()).isTrue();
         } catch (SocketException | EOFException refused) {
-            // If the heap fills so fast that collections take all the time, the watchdog begins with this step.
+            // Its second step is accepted too. The watchdog begins with it if collections take all the time.
             balancer.process().awaitLog(FULL + "waiting connections and new ones are closed");
         }
 
@@ -176,7 +176,7 @@ class FullHeapIT {
         byte[] request = "GET / HTTP/1.1\r\nHost: web.test\r\n\r\n".getBytes();
         long next = System.nanoTime();
         for (int i = 0; i < MANY && !said(FULL); i++) {
-            if (i > AT_ONCE) {
+            if (i > UNPACED) {
                 LockSupport.parkNanos(next - System.nanoTime());
             }
             next = System.nanoTime() + PERIOD.toNanos();

@@ -130,7 +130,9 @@ class RestartIT {
                 new FreshConnections("web.test", REQUESTS_PER_SECOND, () -> new HttpClientConnection(port)));
 
         awaitAnswers(load);
-        Waiting.until("it is on disk before the end", () -> Files.exists(state.resolve("cluster/backends.json")));
+        Waiting.until(
+                "it is on disk before the end",
+                () -> Files.readString(state.resolve("cluster/backends.json")).contains("web.test"));
         first.process().term();
         first.process().awaitExit();
         Site.Balancer second = site.again(first);

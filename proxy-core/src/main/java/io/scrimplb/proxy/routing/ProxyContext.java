@@ -79,6 +79,11 @@ public final class ProxyContext {
         unanswering.put(endpoint, new Silence(sinceNanos, nowNanos + GIVE_UP_NANOS));
     }
 
+    /** Ends what {@link #giveUp} began. */
+    public void answers(String endpoint) {
+        unanswering.remove(endpoint);
+    }
+
     /** Whether requests that wait for this endpoint have to be taken back. Not if it has been heard since it was asked. */
     public boolean isGivenUp(EndpointState endpoint, long nowNanos) {
         if (unanswering.isEmpty()) {

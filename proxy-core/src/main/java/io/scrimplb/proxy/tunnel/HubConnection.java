@@ -6,6 +6,8 @@ import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
 
 /** A connection of a tunnel at the load balancer, which opens the streams. Used on the thread of the tunnels. */
@@ -53,6 +55,7 @@ final class HubConnection extends TunnelConnection {
 
     /** Asks the backend to connect a stream to one of its ports. There has to be room. */
     void open(TunnelStream stream, int port) {
+        stream.port(port);
         int id = own().incrementAndGetNextStreamId();
         writeHead(id, new DefaultHttp2Headers().method("CONNECT").authority(AgentConnection.HOST + port), false);
         Http2Stream opened = codec.connection().stream(id);
@@ -76,6 +79,21 @@ final class HubConnection extends TunnelConnection {
             retired = true;
             streams().values().forEach(TunnelStream::goingAway);
         }
+    }
+
+    /** Takes back the streams that the backend has not connected yet, so that they can be opened elsewhere. */
+    List<TunnelStream> takeConnecting() {
+        List<TunnelStream> taken = new ArrayList<>();
+        for (int id : List.copyOf(streams().keySet())) {
+            TunnelStream stream = streams().get(id);
+            if (stream != null && stream.isConnecting()) {
+                streams().remove(id);
+                stream.leave();
+                taken.add(stream);
+                abort(codec.connection().stream(id));
+            }
+        }
+        return taken;
     }
 
     @Override

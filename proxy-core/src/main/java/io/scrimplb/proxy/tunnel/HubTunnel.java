@@ -66,10 +66,10 @@ final class HubTunnel {
 
     private void changed(HubConnection connection) {
         if (connection.isReady()) {
-            // The old one may only be slow, so its streams get their time.
             connections.stream()
                     .filter(old -> old != connection && old.slot() == connection.slot())
-                    .forEach(HubConnection::retire);
+                    .toList()
+                    .forEach(this::replaced);
         }
         ready = (int) connections.stream().filter(HubConnection::isReady).count();
         if (ready > 0) {
@@ -77,6 +77,19 @@ final class HubTunnel {
             waiting.clear();
             next.forEach(this::open);
         }
+    }
+
+    /** It may only be slow, so its streams get their time. But it may be dead, so those that have sent nothing yet begin again. */
+    private void replaced(HubConnection old) {
+        old.retire();
+        for (TunnelStream stream : old.takeConnecting()) {
+            await(stream, stream.port());
+        }
+    }
+
+    private void await(TunnelStream stream, int port) {
+        waiting.put(stream, port);
+        stream.waits(() -> waiting.remove(stream));
     }
 
     /** Opens a stream now, or as soon as there is a connection. */
@@ -90,8 +103,7 @@ final class HubTunnel {
         } else if (ready > 0) {
             stream.ended(Refusal.full(), true);
         } else {
-            waiting.put(stream, port);
-            stream.waits(() -> waiting.remove(stream));
+            await(stream, port);
         }
     }
 

@@ -25,6 +25,7 @@ final class TunnelStream {
     private @Nullable ChannelFuture lastWrite;
     private Runnable abandoned = () -> {};
     private volatile boolean waited;
+    private int port;
     private boolean connected;
     private boolean inputEnded;
     private boolean outputEnded;
@@ -146,6 +147,25 @@ final class TunnelStream {
 
     void begin(TunnelConnection connection, Http2Stream stream, StreamWindow window) {
         place = new Place(connection, stream, window);
+    }
+
+    /** At a load balancer, the port that the backend was asked to connect it to. */
+    int port() {
+        return port;
+    }
+
+    void port(int asked) {
+        port = asked;
+    }
+
+    /** Whether its channel still waits for the backend to connect it. Nothing has been sent on it then. */
+    boolean isConnecting() {
+        return !connected && !closed && !released;
+    }
+
+    /** Gives up its place, to wait for another one. Only while it {@link #isConnecting}. */
+    void leave() {
+        place = null;
     }
 
     boolean isConnected() {

@@ -102,6 +102,7 @@ class SilentHostTest {
         proxy.start(SpecBuilder.webTo(address));
         RawClient quick = proxy.client().send(POST);
         Socket first = proxy.with(host.accept());
+        assertThat(first.getInputStream().read()).isEqualTo('P');
         RawClient late = proxy.client().send(POST);
         Socket second = proxy.with(host.accept());
         assertThat(second.getInputStream().read()).isEqualTo('P');
@@ -116,6 +117,24 @@ class SilentHostTest {
         await().during(LOOKS).until(() -> proxy.server().activeExchanges() == 1);
         second.getOutputStream().write(DONE);
         assertThat(late.response("POST").status()).isEqualTo(204);
+    }
+
+    @Test
+    void aProbeThatPassesAnswersOneThatBeganInTheSilence() throws Exception {
+        ServerSocket host = proxy.with(SilentAddress.listen());
+        InetSocketAddress address = (InetSocketAddress) host.getLocalSocketAddress();
+        proxy.start(SpecBuilder.webTo(address));
+        SilentAddress silent = proxy.with(SilentAddress.of(host));
+        CompletableFuture<Boolean> earlier = new CompletableFuture<>();
+        proxy.server().reach(address, Duration.ofMinutes(1), earlier::complete);
+        // Probes connect in their order, so the first packet of the earlier one is lost by now.
+        assertThat(accepts(address)).isFalse();
+
+        silent.answerAgain();
+        CompletableFuture<Boolean> earlierByThen = new CompletableFuture<>();
+        proxy.server().reach(address, Duration.ofMinutes(1), passed -> earlierByThen.complete(earlier.getNow(false)));
+
+        assertThat(earlierByThen.get()).isTrue();
     }
 
     @Test

@@ -205,7 +205,7 @@ final class TunnelTest {
     }
 
     @Test
-    void aConnectionThatFallsSilentIsReplacedAndItsHostIsNotTakenForDead() throws Exception {
+    void aConnectionThatFallsSilentIsReplacedAndItsConnectsBeginAgain() throws Exception {
         AtomicInteger relayed = new AtomicInteger();
         AtomicInteger forgottenBelow = new AtomicInteger();
         AcceptingSocket nat = proxy.with(AcceptingSocket.start("nat", (inside, number) -> {
@@ -228,8 +228,8 @@ final class TunnelTest {
         forgottenBelow.set(old);
 
         CompletableFuture<Boolean> accepted = new CompletableFuture<>();
-        proxy.server().reach(home, Duration.ofSeconds(10), accepted::complete);
-        assertThat(accepted.get()).as("a probe that began in the silence").isTrue();
+        proxy.server().reach(home, PATIENCE, accepted::complete);
+        assertThat(accepted.get()).as("a connect that began in the silence").isTrue();
 
         // The load balancer closes those that are replaced, so no kept connection leads into one.
         await().atMost(PATIENCE).until(() -> tunnel.made() >= old + 3 && tunnel.connections() == 3);

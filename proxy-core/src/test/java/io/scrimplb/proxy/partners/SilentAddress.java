@@ -58,6 +58,13 @@ public final class SilentAddress implements AutoCloseable {
         return new InetSocketAddress(InetAddress.getLoopbackAddress(), server.getLocalPort());
     }
 
+    /** Empties the backlog, so that the next connects succeed. */
+    public void answerAgain() throws IOException {
+        for (int i = 0; i < fillers.size(); i++) {
+            server.accept().close();
+        }
+    }
+
     @Override
     public void close() throws IOException {
         for (Socket filler : fillers) {
