@@ -222,7 +222,7 @@ final class TunnelTest {
         InetSocketAddress home = named("home");
         proxy.swap(SpecBuilder.webTo(home).connect(PATIENCE));
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("home");
-        await().atMost(PATIENCE).until(() -> relayed.get() >= 3);
+        await().atMost(PATIENCE).until(() -> tunnel.ready() == 3);
 
         int old = relayed.get();
         forgottenBelow.set(old);

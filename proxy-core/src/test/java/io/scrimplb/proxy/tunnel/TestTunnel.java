@@ -109,6 +109,11 @@ public final class TestTunnel implements AutoCloseable {
         return accepted.stream().filter(NioSocketChannel::isOpen).count();
     }
 
+    /** Connections that take new streams. */
+    public int ready() {
+        return hub.ready(HOST);
+    }
+
     /** Connections that were ever made. */
     public int made() {
         return accepted.size();
