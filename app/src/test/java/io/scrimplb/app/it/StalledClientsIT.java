@@ -4,7 +4,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.unix.IntegerUnixChannelOption;
+import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -15,6 +29,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -30,6 +46,14 @@ class StalledClientsIT {
 
     private static final int LARGE = 40 << 20;
 
+    /** Bytes of a piece that Netty's pools would round up to 16 KB. */
+    private static final int AWKWARD = 8_800;
+
+    private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final int RECEIVE_BYTES = 4 * 1024;
+    private static final ChannelOption<Integer> TCP_MAXSEG = new IntegerUnixChannelOption("TCP_MAXSEG", 6, 2);
+    private static final String CLOSED = "scrimp_stalled_connections_closed_total ";
+
     @RegisterExtension
     final Rig rig = new Rig();
 
@@ -37,13 +61,56 @@ class StalledClientsIT {
     Path directory;
 
     private final List<Socket> stalled = new ArrayList<>();
+    private int port;
 
     @Test
     void aPoliteClientIsServedWhileManyReadNothing() throws Exception {
+        Site.Balancer balancer = balancer();
+        for (int i = 0; i < MANY; i++) {
+            stall();
+            if (i % 10 == 0) {
+                assertServed(i + 1);
+            }
+        }
+        tellBuffers(balancer, "buffers with " + MANY + " stalled clients");
+    }
+
+    /** The {@link Rig} fails the test if the load balancer runs out of buffers, because it then prints a stack trace. */
+    @Test
+    void piecesOfAnAwkwardSizeDoNotUseUpTheBuffers() throws Exception {
+        if (!Epoll.isAvailable()) {
+            Prerequisite.missing("this test needs epoll");
+        }
+        Site.Balancer balancer = balancer();
+        EventLoopGroup clients = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
+        rig.closing((AutoCloseable)
+                () -> clients.shutdownGracefully(0, 1, TimeUnit.SECONDS).sync());
+        Bootstrap stalling = new Bootstrap()
+                .group(clients)
+                .channel(EpollSocketChannel.class)
+                .option(ChannelOption.AUTO_READ, false)
+                .option(ChannelOption.SO_RCVBUF, RECEIVE_BYTES)
+                // With the segments of loopback, the kernel would take megabytes for each client first.
+                .option(TCP_MAXSEG, 1400)
+                .handler(new Stalling());
+
+        for (int i = 0; i < MANY; i++) {
+            stalling.connect(InetAddress.getLoopbackAddress(), port).sync();
+            if (i % 10 == 0) {
+                assertServed(i + 1);
+            }
+        }
+
+        Waiting.until("stalled connections are closed", () -> !buffers(balancer).contains(CLOSED + "0.0"));
+        assertServed(MANY);
+        tellBuffers(balancer, "buffers with pieces of " + AWKWARD + " bytes");
+    }
+
+    private Site.Balancer balancer() throws IOException {
         TestEndpoint origin = rig.closing(TestEndpoint.of((request, in, out) -> answer(request.target(), out)));
         rig.closing((AutoCloseable) this::closeAll);
-        int port = Ports.listen();
-        Site.Balancer balancer = new Site(rig, directory)
+        port = Ports.listen();
+        return new Site(rig, directory)
                 .balancer(
                         config -> {
                             ObjectNode settings = config.putObject("load-balancer-config");
@@ -56,51 +123,81 @@ class StalledClientsIT {
                                     .add("127.0.0.1:" + origin.port());
                         },
                         Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(MEMORY)));
-        for (int i = 0; i < MANY; i++) {
-            stall(port);
-            if (i % 10 == 0) {
-                assertThat(HttpClientConnection.get(port, "web.test", "/").body())
-                        .as("with %d stalled clients", i + 1)
-                        .isEqualTo("served");
-            }
-        }
-        Figures.tell(
-                "buffers with " + MANY + " stalled clients",
-                balancer.admin()
-                        .get("/metrics")
-                        .body()
-                        .lines()
-                        .filter(line -> line.startsWith("scrimp_stalled_connections_closed_total ")
-                                || line.startsWith("scrimp_buffer"))
-                        .toList()
-                        .toString());
+    }
+
+    private void assertServed(int stalledClients) throws IOException {
+        assertThat(HttpClientConnection.get(port, "web.test", "/").body())
+                .as("with %d stalled clients", stalledClients)
+                .isEqualTo("served");
+    }
+
+    private static List<String> buffers(Site.Balancer balancer) throws IOException {
+        return balancer.admin()
+                .get("/metrics")
+                .body()
+                .lines()
+                .filter(line -> line.startsWith(CLOSED) || line.startsWith("scrimp_buffer"))
+                .toList();
+    }
+
+    private static void tellBuffers(Site.Balancer balancer, String name) throws IOException {
+        Figures.tell(name, buffers(balancer).toString());
     }
 
     private static void answer(String target, OutputStream out) throws IOException {
-        if (!target.equals("/large")) {
+        if (target.equals("/")) {
             TestEndpoint.reply(out, "served");
             return;
         }
         out.write(("HTTP/1.1 200 OK\r\nContent-Length: " + LARGE + "\r\n\r\n").getBytes(StandardCharsets.US_ASCII));
-        byte[] part = new byte[64 * 1024];
+        boolean trickles = target.equals("/pieces");
+        byte[] part = new byte[trickles ? AWKWARD : 64 * 1024];
         for (int sent = 0; sent < LARGE; sent += part.length) {
-            out.write(part);
+            out.write(part, 0, Math.min(part.length, LARGE - sent));
+            if (trickles) {
+                // So that the load balancer reads each piece by itself.
+                out.flush();
+                LockSupport.parkNanos(PAUSE_NANOS);
+            }
         }
     }
 
     /** Asks for a large response and reads nothing. */
-    private void stall(int port) throws IOException {
+    private void stall() throws IOException {
         Socket client = new Socket();
         stalled.add(client);
-        client.setReceiveBufferSize(4 * 1024);
+        client.setReceiveBufferSize(RECEIVE_BYTES);
         client.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 5_000);
-        client.getOutputStream()
-                .write("GET /large HTTP/1.1\r\nHost: web.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
+        client.getOutputStream().write(request("/large"));
+    }
+
+    private static byte[] request(String target) {
+        return ("GET " + target + " HTTP/1.1\r\nHost: web.test\r\n\r\n").getBytes(StandardCharsets.US_ASCII);
     }
 
     private void closeAll() throws IOException {
         for (Socket client : stalled) {
             client.close();
+        }
+    }
+
+    /** Asks for a response in pieces and reads nothing. */
+    @ChannelHandler.Sharable
+    private static final class Stalling extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelActive(ChannelHandlerContext ctx) {
+            ctx.writeAndFlush(Unpooled.wrappedBuffer(request("/pieces")), ctx.voidPromise());
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object rest) {
+            ReferenceCountUtil.release(rest);
+        }
+
+        /** The load balancer resets the connection. */
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            ctx.close();
         }
     }
 }

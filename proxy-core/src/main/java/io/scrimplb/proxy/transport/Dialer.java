@@ -120,7 +120,8 @@ public final class Dialer {
                 .group(loop.executor())
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
                         Math.max(1, Math.min(timeout.toMillis(), MAX_TIMEOUT_MILLIS)))
-                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, EventLoops.WATER_MARK);
+                .option(ChannelOption.WRITE_BUFFER_WATER_MARK, EventLoops.WATER_MARK)
+                .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE);
     }
 
     /** Logs at most once a minute what prevents connections on this machine. */

@@ -11,7 +11,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class HeldMemory {
     /**
      * So many eighths of the direct memory may wait, also for clients that read slowly but steadily. The rest is for new
-     * requests, and for gaps between buffers: with six eighths, the gaps take it all after some hundred connections.
+     * requests, for what comes between two counts, and for the gaps in the pools of {@link TightAllocator}.
      */
     private static final int MEMORY_EIGHTHS = 5;
 

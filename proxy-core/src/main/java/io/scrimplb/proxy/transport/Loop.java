@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.EventLoop;
@@ -148,7 +147,7 @@ public final class Loop {
             return bytes;
         }
         ByteBuf copy =
-                ByteBufAllocator.DEFAULT.directBuffer(bytes.readableBytes()).writeBytes(bytes);
+                TightAllocator.INSTANCE.directBuffer(bytes.readableBytes()).writeBytes(bytes);
         bytes.release();
         return copy;
     }

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.TightAllocator;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -143,7 +144,7 @@ final class AgentConnection extends TunnelConnection {
             own.connected();
             return own;
         });
-        client.config().setWriteBufferWaterMark(EventLoops.WATER_MARK);
+        client.config().setWriteBufferWaterMark(EventLoops.WATER_MARK).setAllocator(TightAllocator.INSTANCE);
         // The relay turns both on. What arrives before must neither be lost nor close a channel.
         for (Channel side : List.of(client, application)) {
             side.config().setAutoRead(false);
