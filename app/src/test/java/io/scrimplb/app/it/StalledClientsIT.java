@@ -53,6 +53,10 @@ class StalledClientsIT {
     private static final int RECEIVE_BYTES = 4 * 1024;
     private static final ChannelOption<Integer> TCP_MAXSEG = new IntegerUnixChannelOption("TCP_MAXSEG", 6, 2);
     private static final String CLOSED = "scrimp_stalled_connections_closed_total ";
+    private static final String TAKEN = "scrimp_buffer_memory_bytes ";
+
+    /** Of 14 MB, 8.75 may wait. */
+    private static final double TAKEN_AT_MOST = 12.5 * (1 << 20);
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -90,7 +94,7 @@ class StalledClientsIT {
                 .channel(EpollSocketChannel.class)
                 .option(ChannelOption.AUTO_READ, false)
                 .option(ChannelOption.SO_RCVBUF, RECEIVE_BYTES)
-                // With the segments of loopback, the kernel would take megabytes for each client first.
+                // Loopback has segments of 64 KB, so the kernel would hold megabytes for each client.
                 .option(TCP_MAXSEG, 1400)
                 .handler(new Stalling());
 
@@ -101,8 +105,11 @@ class StalledClientsIT {
             }
         }
 
-        Waiting.until("stalled connections are closed", () -> !buffers(balancer).contains(CLOSED + "0.0"));
+        Waiting.until(
+                "stalled connections are closed",
+                () -> metric(balancer, CLOSED) > 0 || metric(balancer, TAKEN) > TAKEN_AT_MOST);
         assertServed(MANY);
+        assertThat(metric(balancer, TAKEN)).isLessThanOrEqualTo(TAKEN_AT_MOST);
         tellBuffers(balancer, "buffers with pieces of " + AWKWARD + " bytes");
     }
 
@@ -138,6 +145,14 @@ class StalledClientsIT {
                 .lines()
                 .filter(line -> line.startsWith(CLOSED) || line.startsWith("scrimp_buffer"))
                 .toList();
+    }
+
+    private static double metric(Site.Balancer balancer, String name) throws IOException {
+        String line = buffers(balancer).stream()
+                .filter(one -> one.startsWith(name))
+                .findFirst()
+                .orElseThrow();
+        return Double.parseDouble(line.substring(name.length()));
     }
 
     private static void tellBuffers(Site.Balancer balancer, String name) throws IOException {

@@ -47,8 +47,8 @@ public interface EndpointStream {
     /** Whether the socket has taken everything that was sent. */
     boolean isSent();
 
-    /** Number of bytes that wait for the endpoint. */
-    long unsentBytes();
+    /** Bytes of memory that are taken by what waits for the endpoint, or has come from it and waits. */
+    long heldBytes();
 
     /** Whether it takes more of the body. If not, the client's body is not read. */
     boolean isWritable();

@@ -207,10 +207,10 @@ public final class Exchange {
         }
     }
 
-    /** Number of bytes of the request that wait for the endpoint. */
-    public long unsentBytes() {
+    /** See {@link EndpointStream#heldBytes}. */
+    public long heldBytes() {
         EndpointStream to = endpoint;
-        return to == null ? 0 : to.unsentBytes();
+        return to == null ? 0 : to.heldBytes();
     }
 
     /** Ends the exchange to free memory, because nothing moves in it. */

@@ -16,6 +16,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.DirectClose;
+import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.SendBuffer;
 import io.scrimplb.proxy.transport.Shedding;
@@ -417,17 +418,19 @@ public final class H1ClientConnection extends SweptHandler {
 
     @Override
     public long heldBytes() {
+        return input.capacity() + HeldInput.of(context().channel()) + underWay();
+    }
+
+    private long underWay() {
         Exchange current = exchange;
-        long forEndpoint = current == null ? 0 : current.unsentBytes();
-        return input.size()
-                + forEndpoint
+        return (current == null ? 0 : current.heldBytes())
                 + LingeringClose.pendingBytes(context().channel());
     }
 
     @Override
     public long progressMark() {
         // All bytes that came, except those that wait. Those of the head are too few to matter.
-        return stream.bytesIn() + stream.bytesOut() + input.size() - heldBytes();
+        return stream.bytesIn() + stream.bytesOut() - underWay();
     }
 
     @Override

@@ -17,6 +17,7 @@ import io.scrimplb.proxy.http.MessageExcerpt;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.upstream.Connecting;
 import io.scrimplb.proxy.upstream.ConnectionPools;
@@ -175,9 +176,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
-    public long unsentBytes() {
+    public long heldBytes() {
         Channel open = channel;
-        return open == null ? 0 : LingeringClose.pendingBytes(open);
+        return open == null ? 0 : LingeringClose.pendingBytes(open) + HeldInput.of(open) + partialHead.capacity();
     }
 
     @Override

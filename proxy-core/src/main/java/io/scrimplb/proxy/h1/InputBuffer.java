@@ -20,6 +20,11 @@ final class InputBuffer {
         return bytes.readableBytes();
     }
 
+    /** Bytes of memory that the buffer takes. */
+    int capacity() {
+        return bytes.capacity();
+    }
+
     /** Adds bytes and takes over their buffer. */
     void append(ByteBuf more, ByteBufAllocator allocator) {
         if (isEmpty()) {

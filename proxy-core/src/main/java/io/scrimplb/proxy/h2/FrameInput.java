@@ -49,10 +49,16 @@ final class FrameInput {
                 && begun.getByte(TYPE_OFFSET) == Http2FrameTypes.DATA;
     }
 
+    /** Bytes of memory that an incomplete frame takes. */
+    int heldBytes() {
+        ByteBuf begun = partial;
+        return begun == null ? 0 : begun.capacity();
+    }
+
     /** Reads received bytes. The caller keeps the buffer. */
     void feed(ByteBuf in, Frames to, ByteBufAllocator allocator) throws Http2Exception {
         while (partial != null && in.isReadable() && !closed) {
-            if (!complete(in)) {
+            if (!complete(in, allocator)) {
                 return;
             }
             ByteBuf whole = partial;
@@ -84,7 +90,7 @@ final class FrameInput {
     }
 
     /** Adds to the partial frame. Returns whether it is complete. */
-    private boolean complete(ByteBuf in) throws Http2Exception {
+    private boolean complete(ByteBuf in, ByteBufAllocator allocator) throws Http2Exception {
         ByteBuf frame = partial;
         if (frame == null) {
             return false;
@@ -94,6 +100,13 @@ final class FrameInput {
             if (frame.readableBytes() < HEADER_BYTES) {
                 return false;
             }
+            // A buffer that grows would take twice the memory.
+            ByteBuf header = frame;
+            frame = allocator
+                    .directBuffer(HEADER_BYTES + size(header, header.readerIndex()))
+                    .writeBytes(header);
+            partial = frame;
+            header.release();
         }
         int missing = HEADER_BYTES + size(frame, frame.readerIndex()) - frame.readableBytes();
         int taken = Math.min(in.readableBytes(), missing);

@@ -11,6 +11,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
+import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Shedding;
 import org.jspecify.annotations.Nullable;
@@ -289,13 +290,20 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
 
     @Override
     public long heldBytes() {
-        return heldBytes + LingeringClose.pendingBytes(context().channel());
+        Channel channel = context().channel();
+        return heldBytes
+                + streams().sum(H2ClientStream::extraBytes)
+                + codec().heldBytes()
+                + HeldInput.of(channel)
+                + LingeringClose.pendingBytes(channel);
     }
 
     @Override
     public long progressMark() {
         // Not what is held at the moment: as much may have come as has gone.
-        return releasedBytes - LingeringClose.pendingBytes(context().channel());
+        return releasedBytes
+                + streams().sum(H2ClientStream::progressMark)
+                - LingeringClose.pendingBytes(context().channel());
     }
 
     @Override

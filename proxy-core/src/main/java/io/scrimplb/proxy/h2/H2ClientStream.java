@@ -330,6 +330,25 @@ final class H2ClientStream implements ClientStream, H2Stream {
         tunnel = null;
     }
 
+    /** Bytes of memory that this stream holds beyond its waiting data: unused parts of buffers, and what is at its endpoint. */
+    long extraBytes() {
+        return input.heldBytes() - input.size() + output.heldBytes() - output.size() + heldAtEndpoint();
+    }
+
+    /** Changes when the endpoint has taken bytes. */
+    long progressMark() {
+        return input.bytesIn() - input.size() - heldAtEndpoint();
+    }
+
+    private long heldAtEndpoint() {
+        Exchange current = exchange;
+        StreamTunnel through = tunnel;
+        if (current != null) {
+            return current.heldBytes();
+        }
+        return through == null ? 0 : through.heldBytes();
+    }
+
     void sweep(long nowNanos) {
         Exchange current = exchange;
         StreamTunnel through = tunnel;

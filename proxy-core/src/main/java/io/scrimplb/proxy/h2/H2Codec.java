@@ -145,6 +145,11 @@ final class H2Codec implements FrameInput.Frames {
         return input.inData();
     }
 
+    /** Bytes of memory that an incomplete frame takes. */
+    int heldBytes() {
+        return input.heldBytes();
+    }
+
     /** Number of frames received. A field block that spans several frames counts as one. */
     long frames() {
         return frames;

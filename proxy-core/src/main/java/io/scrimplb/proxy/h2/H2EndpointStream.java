@@ -105,9 +105,10 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     }
 
     @Override
-    public long unsentBytes() {
+    public long heldBytes() {
         StreamOutput to = output;
-        return to == null ? 0 : to.queuedBytes();
+        StreamInput in = input;
+        return (to == null ? 0 : to.heldBytes()) + (in == null ? 0 : in.heldBytes());
     }
 
     @Override
@@ -189,7 +190,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         connection.streams().touch(this);
         if (!reading || !in.isEmpty()) {
-            if (connection.h2().full() && in.heldBytes() + size > H2Limits.FAIR_BYTES) {
+            if (connection.h2().full() && in.size() + size > H2Limits.FAIR_BYTES) {
                 exchange = null;
                 reset(Http2Error.ENHANCE_YOUR_CALM);
                 current.endpointLost(this);

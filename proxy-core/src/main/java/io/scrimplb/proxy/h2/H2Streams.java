@@ -6,6 +6,7 @@ import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** The streams of one connection. */
@@ -70,6 +71,13 @@ final class H2Streams<S extends H2Stream> {
         if (stream != null) {
             stream.written(bytes);
         }
+    }
+
+    /** The sum of a value over all open streams. */
+    long sum(ToLongFunction<? super S> value) {
+        long[] sum = {0};
+        each(stream -> sum[0] += value.applyAsLong(stream));
+        return sum[0];
     }
 
     /** Calls {@code action} for every open stream. Streams may open and close meanwhile. */

@@ -120,8 +120,13 @@ final class StreamInput {
         return !held.isReadable();
     }
 
-    int heldBytes() {
+    int size() {
         return held.readableBytes();
+    }
+
+    /** Bytes of memory that the data takes. */
+    int heldBytes() {
+        return held.capacity();
     }
 
     /** Appends a copy of the readable bytes. */
@@ -132,8 +137,9 @@ final class StreamInput {
         }
         if (held.writableBytes() < size) {
             int needed = held.readableBytes() + size;
-            // Room for as much again saves copies, but only while there is plenty of memory.
-            int room = connection.h2().hasSpareMemory() ? needed * 2 : needed;
+            // Room for as much again saves copies, but only while there is plenty of memory. Without any room,
+            // each tiny frame would cost a copy of everything.
+            int room = connection.h2().hasSpareMemory() ? needed * 2 : needed + needed / 8;
             ByteBuf joined = connection.context().alloc().directBuffer(room).writeBytes(held);
             held.release();
             held = joined;

@@ -7,6 +7,8 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.MinimumRate;
 import io.scrimplb.proxy.transport.StallTimer;
+import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
 
 /** Sends heads, data and trailers on a stream, within the peer's windows. Data that has to wait is held and counted. */
 final class StreamOutput {
@@ -16,6 +18,13 @@ final class StreamOutput {
     private boolean blocked;
     private boolean closed;
     private int queuedBytes;
+
+    /** Sizes of the buffers that wait, the oldest first; null until one has to wait. */
+    private @Nullable ArrayDeque<Integer> copies;
+
+    /** Bytes of the oldest of them that have left. Their memory is free only when the whole buffer has left. */
+    private int sentOfOldest;
+
     private long bytesOut;
     private long writtenBytes;
     private final StallTimer finish = new StallTimer();
@@ -72,12 +81,7 @@ final class StreamOutput {
         H2Codec codec = connection.codec();
         // Other streams may have data that can be sent by now. It goes first and leaves less room.
         codec.sendPending();
-        ByteBuf own = part;
-        if (size > 0 && (queuedBytes > 0 || size > codec.room(stream))) {
-            // Copied, because waiting data must not hold the read buffer that all connections of the loop share.
-            own = connection.context().alloc().directBuffer(size).writeBytes(part);
-            part.release();
-        }
+        ByteBuf own = size > 0 && (queuedBytes > 0 || size > codec.room(stream)) ? copyToWait(part) : part;
         queuedBytes += size;
         connection.hold(size);
         ChannelHandlerContext ctx = connection.context();
@@ -86,14 +90,36 @@ final class StreamOutput {
         return true;
     }
 
+    /** Waiting data must not hold the read buffer that all connections of the loop share. Releases {@code part}. */
+    private ByteBuf copyToWait(ByteBuf part) {
+        int size = part.readableBytes();
+        ByteBuf copy;
+        try {
+            copy = connection.context().alloc().directBuffer(size).writeBytes(part);
+        } finally {
+            part.release();
+        }
+        if (copies == null) {
+            copies = new ArrayDeque<>(2);
+        }
+        copies.add(size);
+        connection.h2().loop().waiting(size);
+        return copy;
+    }
+
     /** Whether all written data has left. */
     boolean isSent() {
         return queuedBytes == 0;
     }
 
     /** Number of bytes of data that wait. */
-    int queuedBytes() {
+    int size() {
         return queuedBytes;
+    }
+
+    /** Bytes of memory that the waiting data takes. */
+    int heldBytes() {
+        return queuedBytes == 0 ? 0 : queuedBytes + sentOfOldest;
     }
 
     /** Data has left. */
@@ -101,6 +127,13 @@ final class StreamOutput {
         queuedBytes -= bytes;
         writtenBytes += bytes;
         connection.hold(-bytes);
+        ArrayDeque<Integer> sizes = copies;
+        if (sizes != null && !sizes.isEmpty()) {
+            sentOfOldest += bytes;
+            while (!sizes.isEmpty() && sentOfOldest >= sizes.element()) {
+                sentOfOldest -= sizes.remove();
+            }
+        }
     }
 
     /** Whether data that is written now leaves soon. If not, {@link #unblocked} tells when that has changed. */
@@ -150,5 +183,7 @@ final class StreamOutput {
         closed = true;
         connection.hold(-queuedBytes);
         queuedBytes = 0;
+        sentOfOldest = 0;
+        copies = null;
     }
 }

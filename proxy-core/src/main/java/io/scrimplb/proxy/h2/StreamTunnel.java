@@ -11,6 +11,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http2.Http2Error;
 import io.scrimplb.proxy.exchange.Tunnel;
 import io.scrimplb.proxy.transport.ByteRelay;
+import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.SendBuffer;
@@ -109,6 +110,11 @@ final class StreamTunnel extends ChannelInboundHandlerAdapter {
                 endpoint.close();
             }
         }
+    }
+
+    /** Bytes of memory that are held at the endpoint's connection. */
+    long heldBytes() {
+        return LingeringClose.pendingBytes(endpoint) + HeldInput.of(endpoint);
     }
 
     void sweep(long nowNanos) {

@@ -156,6 +156,11 @@ final class ClientHandshake extends SweptHandler {
     public void drain() {}
 
     @Override
+    public long heldBytes() {
+        return records.heldBytes();
+    }
+
+    @Override
     public void abort() {
         close();
     }

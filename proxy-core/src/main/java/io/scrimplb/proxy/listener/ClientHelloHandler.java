@@ -272,7 +272,7 @@ final class ClientHelloHandler extends SweptHandler {
     @Override
     public long heldBytes() {
         ByteBuf held = gathered;
-        return held == null ? 0 : held.readableBytes();
+        return held == null ? 0 : held.capacity();
     }
 
     @Override

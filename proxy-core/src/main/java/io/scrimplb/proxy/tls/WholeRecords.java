@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tls;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.scrimplb.proxy.transport.HeldInput;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * handler would keep the read buffer that all connections of the loop share, so a slow client would hold 64 KiB. Also closes
  * connections that renegotiate in TLS 1.2: no client needs that, and it costs a server more than a client.
  */
-public final class WholeRecords extends ChannelInboundHandlerAdapter {
+public final class WholeRecords extends ChannelInboundHandlerAdapter implements HeldInput {
     private static final int HEADER_BYTES = 5;
     private static final int HANDSHAKE_RECORD = 22;
 
@@ -31,6 +32,12 @@ public final class WholeRecords extends ChannelInboundHandlerAdapter {
      */
     public void established(String version) {
         noHandshakes = "TLSv1.2".equals(version);
+    }
+
+    @Override
+    public int heldBytes() {
+        ByteBuf begun = partial;
+        return begun == null ? 0 : begun.capacity();
     }
 
     @Override

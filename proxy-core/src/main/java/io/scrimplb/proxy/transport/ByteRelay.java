@@ -205,12 +205,16 @@ public final class ByteRelay implements Swept {
 
     @Override
     public long heldBytes() {
-        return LingeringClose.pendingBytes(client) + LingeringClose.pendingBytes(endpoint);
+        return unsentBytes() + HeldInput.of(client) + HeldInput.of(endpoint);
     }
 
     @Override
     public long progressMark() {
-        return movedBytes - heldBytes();
+        return movedBytes - unsentBytes();
+    }
+
+    private long unsentBytes() {
+        return LingeringClose.pendingBytes(client) + LingeringClose.pendingBytes(endpoint);
     }
 
     @Override

@@ -6,12 +6,12 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Counts the bytes that wait in direct memory because a client or an endpoint is slow, over all event loops, and limits them.
- * Netty's own count is no measure for that, because its allocator keeps the memory that was used once. Thread-safe.
+ * Netty's own count is no measure for that, because its pools keep the memory that was used once. Thread-safe.
  */
 public final class HeldMemory {
     /**
      * So many eighths of the direct memory may wait, also for clients that read slowly but steadily. The rest is for new
-     * requests, for what comes between two counts, and for the gaps in the pools of {@link TightAllocator}.
+     * requests, for bytes that arrive between two counts, and for the gaps in the pools of {@link TightAllocator}.
      */
     private static final int MEMORY_EIGHTHS = 5;
 
@@ -35,7 +35,7 @@ public final class HeldMemory {
         return heldBytes.get();
     }
 
-    /** Direct memory that Netty has taken, in bytes. Its allocator keeps most of what was used once. */
+    /** Direct memory that Netty has taken, in bytes. Its pools keep most of what was used once. */
     public long takenBytes() {
         return Math.max(0, PlatformDependent.usedDirectMemory());
     }

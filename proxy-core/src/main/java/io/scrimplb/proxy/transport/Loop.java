@@ -141,15 +141,19 @@ public final class Loop {
         return receiving.next();
     }
 
-    /** Returns the same bytes in a buffer that may be kept. Takes ownership of {@code bytes}. */
+    /**
+     * Returns the same bytes in a buffer that may be kept, and that takes little more memory than they need. A TLS record with
+     * one byte and much padding comes in a buffer of 16 KB. Takes ownership of {@code bytes}.
+     */
     public ByteBuf unshared(ByteBuf bytes) {
-        if (bytes.refCnt() == 1) {
+        if (bytes.refCnt() == 1 && bytes.unwrap() == null && bytes.readableBytes() >= bytes.capacity() / 4 * 3) {
             return bytes;
         }
-        ByteBuf copy =
-                TightAllocator.INSTANCE.directBuffer(bytes.readableBytes()).writeBytes(bytes);
-        bytes.release();
-        return copy;
+        try {
+            return TightAllocator.INSTANCE.directBuffer(bytes.readableBytes()).writeBytes(bytes);
+        } finally {
+            bytes.release();
+        }
     }
 
     /** Adds an object to the sweep. */

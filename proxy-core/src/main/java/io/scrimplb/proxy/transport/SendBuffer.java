@@ -26,12 +26,6 @@ public final class SendBuffer {
      */
     private static final int COPIED_BYTES = 16 * 1024;
 
-    /**
-     * If less than this remains unsent, it is copied too. It may be part of the loop's read buffer, which would be held as a
-     * whole while the water marks count only the rest.
-     */
-    private static final int PINNING_BYTES = ReceiveBuffer.BYTES / 4 * 3;
-
     private final boolean direct;
     private final IntConsumer waiting;
     private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
@@ -77,7 +71,9 @@ public final class SendBuffer {
         int left = bytes.readableBytes();
         if (left == 0) {
             bytes.release();
-        } else if (left < PINNING_BYTES) {
+        } else if (left < Math.max(ReceiveBuffer.BYTES, bytes.capacity()) / 4 * 3) {
+            // The whole buffer would be held, which may be the loop's read buffer, while the water marks count only the
+            // rest.
             write(to, to.alloc().directBuffer(left).writeBytes(bytes));
             bytes.release();
             to.flush();

@@ -25,7 +25,10 @@ public interface Swept {
      */
     default void shed(Shedding step, long nowNanos) {}
 
-    /** Number of bytes that wait in memory for the client or the endpoint, in both directions. */
+    /**
+     * Bytes of memory that are taken by what waits for the client or the endpoint, in both directions. A buffer counts as a
+     * whole: a peer can choose how little of it is used.
+     */
     default long heldBytes() {
         return 0;
     }

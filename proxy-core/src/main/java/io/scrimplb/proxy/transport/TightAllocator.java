@@ -4,29 +4,32 @@ import io.netty.buffer.AbstractByteBufAllocator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.util.internal.PlatformDependent;
 
 /**
- * Allocates the buffers of connections so that they take little more direct memory than {@link HeldMemory} counts. Netty's pools
- * round a buffer up, to nearly twice its size, and keep memory for each size. Pieces of 8,800 bytes for slow clients would use
- * up all memory before any connection is closed. So only small buffers come from the pools. Thread-safe.
+ * Allocates the buffers of connections with the size that is asked for. Netty's pools round a buffer up, to nearly twice its
+ * size, and keep memory for each size. Pieces for slow clients would use up all direct memory before {@link HeldMemory} counts
+ * enough to close a connection. So the pools are used only for small buffers, and only while most memory is free. Thread-safe.
  */
 public final class TightAllocator extends AbstractByteBufAllocator {
-    public static final ByteBufAllocator INSTANCE = new TightAllocator();
+    /** What the pools keep of a quarter fits beside the five eighths that may wait. */
+    public static final ByteBufAllocator INSTANCE = new TightAllocator(PlatformDependent.maxDirectMemory() / 4);
 
-    /**
-     * Up to this size, the 96 bytes that a channel counts for each waiting buffer make up for enough of the rounding. With no
-     * pools at all, a small request over TLS takes about 15 % more processor time.
-     */
-    static final int POOLED_BYTES = 1024;
+    /** Largest pooled buffer. Without any pools, a small request over TLS takes about 15 % more processor time. */
+    private static final int POOLED_BYTES = 1024;
 
-    private TightAllocator() {
+    private final long pooledBelow;
+
+    /** @param pooledBelow the pools are used while fewer bytes of direct memory are taken */
+    TightAllocator(long pooledBelow) {
         super(true);
+        this.pooledBelow = pooledBelow;
     }
 
     @Override
     protected ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
-        ByteBufAllocator from =
-                initialCapacity <= POOLED_BYTES ? ByteBufAllocator.DEFAULT : UnpooledByteBufAllocator.DEFAULT;
+        boolean pooled = initialCapacity <= POOLED_BYTES && PlatformDependent.usedDirectMemory() < pooledBelow;
+        ByteBufAllocator from = pooled ? ByteBufAllocator.DEFAULT : UnpooledByteBufAllocator.DEFAULT;
         return from.directBuffer(initialCapacity, maxCapacity);
     }
 
@@ -35,7 +38,7 @@ public final class TightAllocator extends AbstractByteBufAllocator {
         return ByteBufAllocator.DEFAULT.heapBuffer(initialCapacity, maxCapacity);
     }
 
-    /** Otherwise Netty would copy heap buffers into direct ones of its own. */
+    /** Makes Netty take the direct copy of a heap buffer from this allocator. */
     @Override
     public boolean isDirectBufferPooled() {
         return true;

@@ -32,8 +32,8 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     static final int MAX_EARLY = 128;
 
     /**
-     * A byte that a stream has not read counts as so many. More is taken than anybody counts: by bytes between the threads, and by gaps in
-     * the pool to which short pieces are copied. If memory runs out, a tunnel fails with all its streams.
+     * A byte that a stream has not read counts as so many. More is taken than anybody counts: by bytes between the threads, and by the
+     * room in buffers that grow to take short pieces. If memory runs out, a tunnel fails with all its streams.
      */
     static final int UNREAD_WEIGHT = 3;
 

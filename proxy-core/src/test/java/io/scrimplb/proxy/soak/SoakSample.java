@@ -2,6 +2,7 @@ package io.scrimplb.proxy.soak;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.ByteBufAllocatorMetricProvider;
+import io.netty.buffer.UnpooledByteBufAllocator;
 import io.scrimplb.testing.LiveHeap;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
@@ -39,8 +40,9 @@ record SoakSample(long heapBytes, long nettyBytes, long directBytes, long descri
                 .mapToLong(BufferPoolMXBean::getMemoryUsed)
                 .sum();
         long netty = ((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT)
-                .metric()
-                .usedDirectMemory();
+                        .metric()
+                        .usedDirectMemory()
+                + UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
         try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
             return new SoakSample(
                     heap,

@@ -1,0 +1,133 @@
+package io.scrimplb.proxy.behaviour;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.proxy.partners.H2Endpoint;
+import io.scrimplb.proxy.partners.H2Frame;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.RawClient;
+import io.scrimplb.proxy.partners.StallingEndpoint;
+import io.scrimplb.proxy.partners.TestAuthority;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.Arrays;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** All memory that a stalled peer makes the proxy hold counts for the limit, however few bytes it has spent on that. */
+@Timeout(60)
+class HeldMemoryTest {
+    private static final Duration SOON = Duration.ofSeconds(10);
+    private static final int PIECE_BYTES = 16_000;
+
+    /** The header of a TLS record with 16,384 bytes of data. */
+    private static final byte[] RECORD_HEADER = {23, 3, 3, 0x40, 0};
+
+    @RegisterExtension
+    final ProxyFixture proxy = new ProxyFixture();
+
+    private void awaitHeld(long atLeast) {
+        await().atMost(SOON)
+                .untilAsserted(
+                        () -> assertThat(proxy.server().heldMemory().bytes()).isGreaterThanOrEqualTo(atLeast));
+    }
+
+    private void awaitNothingHeld() {
+        await().atMost(SOON)
+                .untilAsserted(
+                        () -> assertThat(proxy.server().heldMemory().bytes()).isZero());
+    }
+
+    @Test
+    void oneByteThatWaitsForAWindowCountsAsItsWholePiece() throws IOException {
+        String response = "HTTP/1.1 200 OK\r\nContent-Length: " + PIECE_BYTES + "\r\n\r\n" + "x".repeat(PIECE_BYTES);
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> exchange.raw(response)));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = proxy.with(H2Client.connect(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, PIECE_BYTES - 1))
+                .keepingWindows();
+
+        int stream = client.get("a.test", "/");
+        for (int read = 0; read < PIECE_BYTES - 1; ) {
+            read += client.next(H2Frame.DATA, stream).payload().length;
+        }
+
+        // The response may have been read in more than one piece.
+        awaitHeld(PIECE_BYTES / 4);
+        client.send(H2Frame.windowUpdate(stream, 1));
+        awaitNothingHeld();
+    }
+
+    @Test
+    void anUploadByHttp2CountsWhereItWaitsForItsEndpoint() throws IOException {
+        H2Endpoint endpoint = proxy.with(
+                H2Endpoint.with(new int[] {H2Frame.INITIAL_WINDOW_SIZE, 1}, exchange -> exchange.awaitReset()));
+        proxy.start(SpecBuilder.webToHttp2(endpoint.address()));
+        H2Client client = proxy.with(H2Client.connect(proxy.web()));
+        int stream = client.begin("POST", "a.test", "/");
+        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+
+        client.send(H2Frame.data(stream, false, new byte[PIECE_BYTES]));
+
+        awaitHeld(PIECE_BYTES - 1);
+        client.send(H2Frame.reset(stream, H2Frame.CANCEL));
+        awaitNothingHeld();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 9})
+    void anIncompleteFrameCountsWithTheSizeThatItAnnounces(int firstBytes) throws IOException {
+        proxy.start(SpecBuilder.webTo(proxy.with(HttpEndpoint.named("app")).address()));
+        H2Client client = proxy.with(H2Client.connect(proxy.web()));
+        client.fetch("a.test", "/");
+        byte[] header = {0, 0x40, 0, H2Frame.HEADERS, 0, 0, 0, 0, 3};
+
+        client.raw(Arrays.copyOf(header, firstBytes));
+        awaitHeld(firstBytes);
+        client.raw(Arrays.copyOfRange(header, firstBytes, header.length));
+
+        awaitHeld(0x4000);
+        assertThat(proxy.server().heldMemory().bytes()).isLessThan(0x5000);
+        client.close();
+        awaitNothingHeld();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"http/1.1", "h2"})
+    void anIncompleteTlsRecordCountsWithTheSizeThatItAnnounces(String protocol) throws IOException {
+        proxy.start(SpecBuilder.bare()
+                .https("secure", SpecBuilder.anyPort())
+                .upstream("app", proxy.with(HttpEndpoint.named("app")).address())
+                .route("secure", "*", "/", "app")
+                .certificates(TestAuthority.SHARED.ec("a.test")));
+        InetSocketAddress address = proxy.address("secure");
+        Socket socket = proxy.with(new Socket(address.getAddress(), address.getPort()));
+        proxy.with(TlsClient.asking("a.test").offering(protocol).over(socket));
+
+        socket.getOutputStream().write(RECORD_HEADER);
+
+        awaitHeld(0x4000);
+        socket.close();
+        awaitNothingHeld();
+    }
+
+    @Test
+    void oneByteAfterALongHeadCountsAsTheBufferThatItHolds() throws IOException {
+        StallingEndpoint endpoint = proxy.with(StallingEndpoint.withoutAnswer());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        RawClient client = proxy.client();
+        client.send("GET / HTTP/1.1\r\nHost: a.test\r\nLong: " + "x".repeat(PIECE_BYTES));
+        awaitHeld(PIECE_BYTES);
+
+        client.send("\r\n\r\nG");
+
+        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+        awaitHeld(2L * PIECE_BYTES);
+    }
+}
