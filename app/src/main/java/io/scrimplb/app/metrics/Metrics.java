@@ -200,7 +200,7 @@ public final class Metrics implements AutoCloseable {
                 .strongReference(true)
                 .register(registry));
         add(registry -> Gauge.builder(AppMetricNames.BUFFERS_WAITING, waiting)
-                .description("Bytes in network buffers that wait for slow clients and applications.")
+                .description("Memory of network buffers that wait for slow clients and applications.")
                 .strongReference(true)
                 .register(registry));
         add(registry -> FunctionCounter.builder(

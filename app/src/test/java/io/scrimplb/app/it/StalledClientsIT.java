@@ -55,8 +55,8 @@ class StalledClientsIT {
     private static final String CLOSED = "scrimp_stalled_connections_closed_total ";
     private static final String TAKEN = "scrimp_buffer_memory_bytes ";
 
-    /** Of 14 MB, 8.75 may wait. */
-    private static final double TAKEN_AT_MOST = 12.5 * (1 << 20);
+    /** Of 14 MB, 8.75 may wait, and the pools may keep 3.5. */
+    private static final double TAKEN_AT_MOST = 13 << 20;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -109,7 +109,7 @@ class StalledClientsIT {
                 "stalled connections are closed",
                 () -> metric(balancer, CLOSED) > 0 || metric(balancer, TAKEN) > TAKEN_AT_MOST);
         assertServed(MANY);
-        assertThat(metric(balancer, TAKEN)).isLessThanOrEqualTo(TAKEN_AT_MOST);
+        assertThat(metric(balancer, TAKEN)).isPositive().isLessThanOrEqualTo(TAKEN_AT_MOST);
         tellBuffers(balancer, "buffers with pieces of " + AWKWARD + " bytes");
     }
 

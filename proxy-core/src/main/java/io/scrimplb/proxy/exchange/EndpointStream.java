@@ -47,6 +47,9 @@ public interface EndpointStream {
     /** Whether the socket has taken everything that was sent. */
     boolean isSent();
 
+    /** Number of bytes that wait for the endpoint. */
+    long unsentBytes();
+
     /** Bytes of memory that are taken by what waits for the endpoint, or has come from it and waits. */
     long heldBytes();
 

@@ -207,6 +207,12 @@ public final class Exchange {
         }
     }
 
+    /** Number of bytes of the request that wait for the endpoint. */
+    public long unsentBytes() {
+        EndpointStream to = endpoint;
+        return to == null ? 0 : to.unsentBytes();
+    }
+
     /** See {@link EndpointStream#heldBytes}. */
     public long heldBytes() {
         EndpointStream to = endpoint;

@@ -418,19 +418,19 @@ public final class H1ClientConnection extends SweptHandler {
 
     @Override
     public long heldBytes() {
-        return input.capacity() + HeldInput.of(context().channel()) + underWay();
-    }
-
-    private long underWay() {
         Exchange current = exchange;
-        return (current == null ? 0 : current.heldBytes())
-                + LingeringClose.pendingBytes(context().channel());
+        Channel channel = context().channel();
+        long atEndpoint = current == null ? 0 : current.heldBytes();
+        return input.capacity() + HeldInput.of(channel) + atEndpoint + LingeringClose.pendingBytes(channel);
     }
 
     @Override
     public long progressMark() {
+        Exchange current = exchange;
+        long unsent = (current == null ? 0 : current.unsentBytes())
+                + LingeringClose.pendingBytes(context().channel());
         // All bytes that came, except those that wait. Those of the head are too few to matter.
-        return stream.bytesIn() + stream.bytesOut() - underWay();
+        return stream.bytesIn() + stream.bytesOut() - unsent;
     }
 
     @Override

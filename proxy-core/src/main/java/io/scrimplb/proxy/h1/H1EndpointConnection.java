@@ -176,9 +176,15 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
+    public long unsentBytes() {
+        Channel open = channel;
+        return open == null ? 0 : LingeringClose.pendingBytes(open);
+    }
+
+    @Override
     public long heldBytes() {
         Channel open = channel;
-        return open == null ? 0 : LingeringClose.pendingBytes(open) + HeldInput.of(open) + partialHead.capacity();
+        return open == null ? 0 : unsentBytes() + HeldInput.of(open) + partialHead.capacity();
     }
 
     @Override

@@ -32,12 +32,14 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
     private final GracefulShutdown shutdown = new GracefulShutdown();
     private @Nullable ClientPeer peer;
     private boolean settingsReceived;
-    private long heldBytes;
 
-    /** Held bytes that have gone on, to the socket or to an endpoint. */
+    /** Bytes of body data that wait in the streams. */
+    private long waitingBytes;
+
+    /** Waiting bytes that have gone on, to the socket or to an endpoint. */
     private long releasedBytes;
 
-    /** Part of the held bytes that the client has sent. */
+    /** Part of the waiting bytes that the client has sent. */
     private long heldInputBytes;
 
     private H2ClientConnection(H2Resources h2, ListenerHandle listener, @Nullable TlsSession tls, Preface preface) {
@@ -214,7 +216,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
 
     @Override
     void hold(int bytes) {
-        heldBytes += bytes;
+        waitingBytes += bytes;
         releasedBytes -= Math.min(0, bytes);
         super.hold(bytes);
     }
@@ -230,7 +232,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
 
     @Override
     boolean full() {
-        return heldBytes > H2Limits.FAIR_BYTES && h2().full();
+        return waitingBytes > H2Limits.FAIR_BYTES && h2().full();
     }
 
     ListenerHandle listener() {
@@ -291,7 +293,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
     @Override
     public long heldBytes() {
         Channel channel = context().channel();
-        return heldBytes
+        return waitingBytes
                 + streams().sum(H2ClientStream::extraBytes)
                 + codec().heldBytes()
                 + HeldInput.of(channel)
@@ -302,7 +304,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
     public long progressMark() {
         // Not what is held at the moment: as much may have come as has gone.
         return releasedBytes
-                + streams().sum(H2ClientStream::progressMark)
+                + streams().sum(H2ClientStream::forwardedBytes)
                 - LingeringClose.pendingBytes(context().channel());
     }
 

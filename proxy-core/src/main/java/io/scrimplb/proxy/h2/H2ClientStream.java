@@ -19,6 +19,7 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ByteRelay;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** One stream of a client's connection: a request and its response. */
@@ -332,21 +333,22 @@ final class H2ClientStream implements ClientStream, H2Stream {
 
     /** Bytes of memory that this stream holds beyond its waiting data: unused parts of buffers, and what is at its endpoint. */
     long extraBytes() {
-        return input.heldBytes() - input.size() + output.heldBytes() - output.size() + heldAtEndpoint();
+        long unused = input.heldBytes() - input.size() + output.heldBytes() - output.queuedBytes();
+        return unused + atEndpoint(Exchange::heldBytes, StreamTunnel::heldBytes);
     }
 
-    /** Changes when the endpoint has taken bytes. */
-    long progressMark() {
-        return input.bytesIn() - input.size() - heldAtEndpoint();
+    /** Bytes of the client's data that have gone on to the endpoint. Padding does not count. */
+    long forwardedBytes() {
+        return input.receivedBytes() - input.size() - atEndpoint(Exchange::unsentBytes, StreamTunnel::unsentBytes);
     }
 
-    private long heldAtEndpoint() {
+    private long atEndpoint(ToLongFunction<Exchange> ofExchange, ToLongFunction<StreamTunnel> ofTunnel) {
         Exchange current = exchange;
         StreamTunnel through = tunnel;
         if (current != null) {
-            return current.heldBytes();
+            return ofExchange.applyAsLong(current);
         }
-        return through == null ? 0 : through.heldBytes();
+        return through == null ? 0 : ofTunnel.applyAsLong(through);
     }
 
     void sweep(long nowNanos) {

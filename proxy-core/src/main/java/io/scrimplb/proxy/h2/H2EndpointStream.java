@@ -105,6 +105,12 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     }
 
     @Override
+    public long unsentBytes() {
+        StreamOutput to = output;
+        return to == null ? 0 : to.queuedBytes();
+    }
+
+    @Override
     public long heldBytes() {
         StreamOutput to = output;
         StreamInput in = input;

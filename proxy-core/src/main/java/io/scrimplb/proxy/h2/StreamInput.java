@@ -114,6 +114,11 @@ final class StreamInput {
         return bytesIn;
     }
 
+    /** Bytes of the body received so far. */
+    long receivedBytes() {
+        return receivedBytes;
+    }
+
     // ---- held data
 
     boolean isEmpty() {

@@ -93,18 +93,16 @@ final class StreamOutput {
     /** Waiting data must not hold the read buffer that all connections of the loop share. Releases {@code part}. */
     private ByteBuf copyToWait(ByteBuf part) {
         int size = part.readableBytes();
-        ByteBuf copy;
         try {
-            copy = connection.context().alloc().directBuffer(size).writeBytes(part);
+            if (copies == null) {
+                copies = new ArrayDeque<>(2);
+            }
+            copies.add(size);
+            connection.h2().loop().waiting(size);
+            return connection.context().alloc().directBuffer(size).writeBytes(part);
         } finally {
             part.release();
         }
-        if (copies == null) {
-            copies = new ArrayDeque<>(2);
-        }
-        copies.add(size);
-        connection.h2().loop().waiting(size);
-        return copy;
     }
 
     /** Whether all written data has left. */
@@ -113,7 +111,7 @@ final class StreamOutput {
     }
 
     /** Number of bytes of data that wait. */
-    int size() {
+    int queuedBytes() {
         return queuedBytes;
     }
 

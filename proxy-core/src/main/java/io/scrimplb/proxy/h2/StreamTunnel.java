@@ -112,9 +112,14 @@ final class StreamTunnel extends ChannelInboundHandlerAdapter {
         }
     }
 
+    /** Number of bytes that wait for the endpoint. */
+    long unsentBytes() {
+        return LingeringClose.pendingBytes(endpoint);
+    }
+
     /** Bytes of memory that are held at the endpoint's connection. */
     long heldBytes() {
-        return LingeringClose.pendingBytes(endpoint) + HeldInput.of(endpoint);
+        return unsentBytes() + HeldInput.of(endpoint);
     }
 
     void sweep(long nowNanos) {

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the bytes that wait in direct memory because a client or an endpoint is slow, over all event loops, and limits them.
+ * Counts the direct memory that is held because a client or an endpoint is slow, over all event loops, and limits it.
  * Netty's own count is no measure for that, because its pools keep the memory that was used once. Thread-safe.
  */
 public final class HeldMemory {

@@ -154,7 +154,7 @@ public final class LingeringClose extends SweptHandler {
 
     @Override
     public long heldBytes() {
-        return pendingBytes(channel);
+        return pendingBytes(channel) + HeldInput.of(channel);
     }
 
     @Override

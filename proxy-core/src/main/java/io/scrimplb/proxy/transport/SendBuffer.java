@@ -71,16 +71,25 @@ public final class SendBuffer {
         int left = bytes.readableBytes();
         if (left == 0) {
             bytes.release();
-        } else if (left < Math.max(ReceiveBuffer.BYTES, bytes.capacity()) / 4 * 3) {
+        } else if (left < Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)) / 4 * 3) {
             // The whole buffer would be held, which may be the loop's read buffer, while the water marks count only the
             // rest.
-            write(to, to.alloc().directBuffer(left).writeBytes(bytes));
-            bytes.release();
+            try {
+                write(to, to.alloc().directBuffer(left).writeBytes(bytes));
+            } finally {
+                bytes.release();
+            }
             to.flush();
         } else {
             write(to, bytes);
             to.flush();
         }
+    }
+
+    /** A slice holds all the memory of its buffer. */
+    private static int wholeCapacity(ByteBuf bytes) {
+        ByteBuf whole = bytes.unwrap();
+        return whole == null ? bytes.capacity() : wholeCapacity(whole);
     }
 
     /** Sends what was added for this channel. */

@@ -12,7 +12,7 @@ import io.netty.util.internal.PlatformDependent;
  * enough to close a connection. So the pools are used only for small buffers, and only while most memory is free. Thread-safe.
  */
 public final class TightAllocator extends AbstractByteBufAllocator {
-    /** What the pools keep of a quarter fits beside the five eighths that may wait. */
+    /** The pools stop growing at a quarter of the direct memory, so that five eighths stay free for waiting bytes. */
     public static final ByteBufAllocator INSTANCE = new TightAllocator(PlatformDependent.maxDirectMemory() / 4);
 
     /** Largest pooled buffer. Without any pools, a small request over TLS takes about 15 % more processor time. */

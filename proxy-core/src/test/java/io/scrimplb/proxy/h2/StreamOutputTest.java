@@ -54,6 +54,28 @@ final class StreamOutputTest {
     }
 
     @Test
+    void aPartThatLeavesBitByBitMovesButHoldsItsMemoryToTheEnd() throws Http2Exception {
+        int size = Http2CodecUtil.DEFAULT_WINDOW_SIZE + 2;
+        first.data(Unpooled.buffer().writeZero(size), true);
+        channel.flush();
+
+        widenByOneByte();
+        assertThat(first.queuedBytes()).isOne();
+        assertThat(first.heldBytes()).isEqualTo(size);
+
+        widenByOneByte();
+        assertThat(first.heldBytes()).isZero();
+    }
+
+    private void widenByOneByte() throws Http2Exception {
+        codec.connection()
+                .remote()
+                .flowController()
+                .incrementWindowSize(codec.connection().connectionStream(), 1);
+        codec.sendPending();
+    }
+
+    @Test
     void aPartThatAnotherStreamOvertakesDoesNotHoldTheBufferThatItWasReadInto() throws Http2Exception {
         first.data(Unpooled.buffer().writeZero(Http2CodecUtil.DEFAULT_WINDOW_SIZE + PART_BYTES), true);
         ByteBuf read = Unpooled.directBuffer(READ_BUFFER_BYTES).writeZero(READ_BUFFER_BYTES);

@@ -74,6 +74,17 @@ class SendBufferTest {
     }
 
     @Test
+    void aPartThatWaitsDoesNotHoldAMuchLargerBuffer() {
+        EmbeddedChannel channel = new EmbeddedChannel();
+        ByteBuf whole = Unpooled.copiedBuffer("x".repeat(500_000), US_ASCII);
+
+        sending.put(channel, whole.readRetainedSlice(65_000));
+
+        assertThat(whole.refCnt()).isOne();
+        assertThat(sent(channel)).hasSize(65_000);
+    }
+
+    @Test
     void bytesForAnotherChannelSendThoseOfTheOneBefore() {
         EmbeddedChannel a = new EmbeddedChannel();
         EmbeddedChannel b = new EmbeddedChannel();
