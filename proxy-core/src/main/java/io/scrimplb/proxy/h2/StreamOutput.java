@@ -97,9 +97,10 @@ final class StreamOutput {
             if (copies == null) {
                 copies = new ArrayDeque<>(2);
             }
+            ByteBuf copy = connection.context().alloc().directBuffer(size).writeBytes(part);
             copies.add(size);
             connection.h2().loop().waiting(size);
-            return connection.context().alloc().directBuffer(size).writeBytes(part);
+            return copy;
         } finally {
             part.release();
         }

@@ -63,8 +63,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
         try {
             connection.closeFuture().addListener(closed -> loop.connectionClosed());
             // Netty disables Nagle's algorithm by default.
-            connection.config().setOption(ChannelOption.WRITE_BUFFER_WATER_MARK, EventLoops.WATER_MARK);
-            connection.config().setAllocator(TightAllocator.INSTANCE);
+            EventLoops.limitBuffers(connection);
             connection.pipeline().addLast(connections.apply(loop));
             loop.executor().register(connection).addListener(done -> {
                 if (!done.isSuccess()) {

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.transport;
 
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.WriteBufferWaterMark;
 import io.netty.util.concurrent.DefaultThreadFactory;
@@ -17,7 +18,7 @@ public final class EventLoops implements AutoCloseable {
      * lower one. 64 and 128 KB are enough for a full window on a fast network. With less than 64 MB of direct memory they are
      * smaller, so that hundreds of slow readers do not use it up.
      */
-    public static final WriteBufferWaterMark WATER_MARK =
+    static final WriteBufferWaterMark WATER_MARK =
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     /**
@@ -47,6 +48,11 @@ public final class EventLoops implements AutoCloseable {
             made.add(loop);
         }
         this.loops = List.copyOf(made);
+    }
+
+    /** Limits what may wait in a channel that {@link Dialer} has not made, and makes it use {@link TightAllocator}. */
+    public static void limitBuffers(Channel channel) {
+        channel.config().setWriteBufferWaterMark(WATER_MARK).setAllocator(TightAllocator.INSTANCE);
     }
 
     /**

@@ -13,4 +13,12 @@ public interface HeldInput extends ChannelHandler {
         HeldInput handler = channel.pipeline().get(HeldInput.class);
         return handler == null ? 0 : handler.heldBytes();
     }
+
+    /** Removes such a handler, which frees its input. For a channel that will pass on no more input. */
+    static void discard(Channel channel) {
+        HeldInput handler = channel.pipeline().get(HeldInput.class);
+        if (handler != null) {
+            channel.pipeline().remove(handler);
+        }
+    }
 }

@@ -69,11 +69,14 @@ public final class LingeringClose extends SweptHandler {
     }
 
     /**
-     * A number that changes when pending bytes were sent. Only the change has a meaning. It changes after a whole buffer of up
-     * to 64 KiB was sent, so a client that reads less than that within a deadline counts as stalled.
+     * A number that changes when pending bytes were sent, and not when more are added. Only the change has a meaning. It changes
+     * after a whole buffer of up to 64 KiB was sent, so a client that reads less than that within a deadline counts as stalled.
      */
     public static long pendingMark(Channel channel) {
-        return channel.bytesBeforeWritable() - channel.bytesBeforeUnwritable();
+        // Tells which buffer is the oldest. The number of pending bytes would also change with each answer to a PING.
+        ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
+        Object oldest = waiting == null ? null : waiting.current();
+        return oldest == null ? -1 : System.identityHashCode(oldest);
     }
 
     /** Number of bytes that wait in a channel. */
@@ -118,6 +121,7 @@ public final class LingeringClose extends SweptHandler {
         // First in the pipeline, so that nothing is decrypted any more. OpenSSL's engine fails on data that comes
         // after its output has ended, and its handler would close the connection immediately.
         channel.pipeline().addFirst(new Discarding());
+        HeldInput.discard(channel);
         endOutput(channel);
         channel.config().setAutoRead(true);
     }
@@ -159,7 +163,7 @@ public final class LingeringClose extends SweptHandler {
 
     @Override
     public long progressMark() {
-        return pendingMark(channel);
+        return -pendingBytes(channel);
     }
 
     @Override

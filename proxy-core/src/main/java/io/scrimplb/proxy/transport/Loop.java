@@ -146,7 +146,9 @@ public final class Loop {
      * one byte and much padding comes in a buffer of 16 KB. Takes ownership of {@code bytes}.
      */
     public ByteBuf unshared(ByteBuf bytes) {
-        if (bytes.refCnt() == 1 && bytes.unwrap() == null && bytes.readableBytes() >= bytes.capacity() / 4 * 3) {
+        if (bytes.refCnt() == 1
+                && bytes.unwrap() == null
+                && TightAllocator.isTight(bytes.readableBytes(), bytes.capacity())) {
             return bytes;
         }
         try {

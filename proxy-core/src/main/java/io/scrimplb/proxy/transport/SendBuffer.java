@@ -71,11 +71,11 @@ public final class SendBuffer {
         int left = bytes.readableBytes();
         if (left == 0) {
             bytes.release();
-        } else if (left < Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)) / 4 * 3) {
+        } else if (!TightAllocator.isTight(left, Math.max(ReceiveBuffer.BYTES, wholeCapacity(bytes)))) {
             // The whole buffer would be held, which may be the loop's read buffer, while the water marks count only the
             // rest.
             try {
-                write(to, to.alloc().directBuffer(left).writeBytes(bytes));
+                write(to, copy(to, bytes));
             } finally {
                 bytes.release();
             }
@@ -141,19 +141,25 @@ public final class SendBuffer {
         boolean open = pendingBytes(to) >= 0;
         ByteBuf copy;
         try {
-            copy = buffer.isReadable() && open
-                    ? to.alloc().directBuffer(buffer.readableBytes()).writeBytes(buffer)
-                    : null;
-        } catch (OutOfMemoryError e) {
-            // The next channel must not get these bytes, and this one must not go on without them.
+            copy = buffer.isReadable() && open ? copy(to, buffer) : null;
+        } finally {
+            // Cleared first, because the write runs handlers that may add more.
             buffer.clear();
-            LingeringClose.reset(to);
-            throw e;
         }
-        // Cleared first, because the write runs handlers that may add more.
-        buffer.clear();
         if (copy != null) {
             write(to, copy);
+        }
+    }
+
+    /** Moves the readable bytes into a buffer of their size. Resets the channel if there is no memory for that. */
+    private static ByteBuf copy(Channel to, ByteBuf bytes) {
+        try {
+            return to.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
+        } catch (OutOfMemoryError e) {
+            // The next channel must not get these bytes, and this one must not go on without them.
+            bytes.clear();
+            LingeringClose.reset(to);
+            throw e;
         }
     }
 

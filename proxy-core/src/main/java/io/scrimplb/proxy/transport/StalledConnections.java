@@ -81,7 +81,7 @@ final class StalledConnections {
                     timer.restart(nowNanos);
                 }
                 present.put(one, timer);
-                stalled.add(new Stalled(one, timer.still(one.progressMark(), nowNanos)));
+                stalled.add(new Stalled(one, timer.sinceRise(one.progressMark(), nowNanos)));
             }
         });
         timers = present;

@@ -33,7 +33,7 @@ public interface Swept {
         return 0;
     }
 
-    /** A number that changes when some of {@link #heldBytes} were sent. Only the change has a meaning. */
+    /** A number that rises when some of {@link #heldBytes} were sent. It may fall when more has to wait; that is no progress. */
     default long progressMark() {
         return 0;
     }

@@ -15,7 +15,7 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     /** The pools stop growing at a quarter of the direct memory, so that five eighths stay free for waiting bytes. */
     public static final ByteBufAllocator INSTANCE = new TightAllocator(PlatformDependent.maxDirectMemory() / 4);
 
-    /** Largest pooled buffer. Without any pools, a small request over TLS takes about 15 % more processor time. */
+    /** Largest pooled buffer. Without any pools, small requests over TLS take more processor time. */
     private static final int POOLED_BYTES = 1024;
 
     private final long pooledBelow;
@@ -24,6 +24,11 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     TightAllocator(long pooledBelow) {
         super(true);
         this.pooledBelow = pooledBelow;
+    }
+
+    /** Whether bytes fill three quarters of their buffer. Then they may wait in it: a copy would save too little. */
+    static boolean isTight(int bytes, int capacity) {
+        return bytes >= capacity / 4 * 3;
     }
 
     @Override

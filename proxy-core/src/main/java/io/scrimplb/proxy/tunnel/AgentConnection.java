@@ -14,7 +14,6 @@ import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.TightAllocator;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -144,7 +143,7 @@ final class AgentConnection extends TunnelConnection {
             own.connected();
             return own;
         });
-        client.config().setWriteBufferWaterMark(EventLoops.WATER_MARK).setAllocator(TightAllocator.INSTANCE);
+        EventLoops.limitBuffers(client);
         // The relay turns both on. What arrives before must neither be lost nor close a channel.
         for (Channel side : List.of(client, application)) {
             side.config().setAutoRead(false);

@@ -20,7 +20,6 @@ import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.TightAllocator;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,7 +91,7 @@ abstract class TunnelConnection {
         // An endpoint's last words are worth reading; those of a client that is gone are not.
         this.abortCode = backend ? Http2Error.CONNECT_ERROR : Http2Error.CANCEL;
         this.codec = TunnelCodec.of(backend, own, new Frames());
-        channel.config().setWriteBufferWaterMark(EventLoops.WATER_MARK).setAllocator(TightAllocator.INSTANCE);
+        EventLoops.limitBuffers(channel);
         channel.pipeline().addLast(new Reads(), codec, new Faults());
         this.context = channel.pipeline().context(codec);
         codec.connection().addListener(new Http2ConnectionAdapter() {

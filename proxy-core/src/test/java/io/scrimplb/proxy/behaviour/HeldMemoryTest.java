@@ -10,11 +10,14 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.proxy.transport.LingeringClose;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -98,16 +101,21 @@ class HeldMemoryTest {
         awaitNothingHeld();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"http/1.1", "h2"})
-    void anIncompleteTlsRecordCountsWithTheSizeThatItAnnounces(String protocol) throws IOException {
+    /** Starts the proxy with TLS, and connects without a handshake. */
+    private Socket securePort(HttpEndpoint endpoint) throws IOException {
         proxy.start(SpecBuilder.bare()
                 .https("secure", SpecBuilder.anyPort())
-                .upstream("app", proxy.with(HttpEndpoint.named("app")).address())
+                .upstream("app", proxy.with(endpoint).address())
                 .route("secure", "*", "/", "app")
                 .certificates(TestAuthority.SHARED.ec("a.test")));
         InetSocketAddress address = proxy.address("secure");
-        Socket socket = proxy.with(new Socket(address.getAddress(), address.getPort()));
+        return proxy.with(new Socket(address.getAddress(), address.getPort()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"http/1.1", "h2"})
+    void anIncompleteTlsRecordCountsWithTheSizeThatItAnnounces(String protocol) throws IOException {
+        Socket socket = securePort(HttpEndpoint.named("app"));
         proxy.with(TlsClient.asking("a.test").offering(protocol).over(socket));
 
         socket.getOutputStream().write(RECORD_HEADER);
@@ -115,6 +123,30 @@ class HeldMemoryTest {
         awaitHeld(0x4000);
         socket.close();
         awaitNothingHeld();
+    }
+
+    /** Otherwise the connection would count as stalled, and a reset could destroy the response. */
+    @Test
+    void aRefusedUploadHoldsNothingWhileItsRestIsDiscarded() throws IOException {
+        CompletableFuture<Void> refuse = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        Socket socket = securePort(HttpEndpoint.start(exchange -> {
+            refuse.join();
+            exchange.raw("HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
+        }));
+        RawClient client = proxy.with(TlsClient.asking("a.test").over(socket));
+        client.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 100000000");
+        RawClient unencrypted = RawClient.over(socket).send(RECORD_HEADER);
+        awaitHeld(0x4000);
+
+        refuse.complete(null);
+
+        assertThat(client.responseHead().status()).isEqualTo(413);
+        // Sooner than the end of the connection, which frees everything.
+        await().atMost(Duration.ofNanos(LingeringClose.SENDING_NANOS).minusMillis(500))
+                .until(() -> {
+                    unencrypted.sendAsFarAsTaken(new byte[1]);
+                    return proxy.server().heldMemory().bytes() == 0;
+                });
     }
 
     @Test

@@ -80,6 +80,24 @@ class Http2FlowTest {
     }
 
     @Test
+    void pingsDoNotKeepAClientThatReadsNothing() throws Exception {
+        CountDownLatch gone = new CountDownLatch(1);
+        HttpEndpoint endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(endless(new AtomicLong(), gone)));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client deaf = proxy.with(H2Client.small(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 1 << 30));
+        deaf.send(H2Frame.windowUpdate(0, 1 << 30));
+        deaf.get("a.test", "/endless");
+        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+
+        proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofMillis(500)));
+
+        await("the end of the response").atMost(SOON).until(() -> {
+            deaf.sendAsFarAsTaken(H2Frame.ping(1));
+            return gone.getCount() == 0;
+        });
+    }
+
+    @Test
     void aClientThatCancelsEndsWhatItsEndpointIsDoing() throws Exception {
         AtomicLong sent = new AtomicLong();
         CountDownLatch gone = new CountDownLatch(1);

@@ -241,16 +241,32 @@ class SendBufferTest {
         assertThat(sent(open)).isEqualTo("for the open one");
     }
 
-    @Test
-    void bytesForWhichThereIsNoMemoryEndTheirChannelAndReachNoOther() {
+    private static EmbeddedChannel withoutMemory() {
         EmbeddedChannel unlucky = new EmbeddedChannel();
-        EmbeddedChannel next = new EmbeddedChannel();
         unlucky.config().setAllocator(new PooledByteBufAllocator(true) {
             @Override
             public ByteBuf directBuffer(int bytes) {
                 throw new OutOfMemoryError("for the test");
             }
         });
+        return unlucky;
+    }
+
+    @Test
+    void aLongPartForWhichThereIsNoMemoryEndsItsChannel() {
+        EmbeddedChannel unlucky = withoutMemory();
+        ByteBuf part = Unpooled.buffer(500_000).writeZero(65_000);
+
+        assertThatThrownBy(() -> sending.put(unlucky, part)).isInstanceOf(OutOfMemoryError.class);
+
+        assertThat(unlucky.isOpen()).isFalse();
+        assertThat(part.refCnt()).isZero();
+    }
+
+    @Test
+    void bytesForWhichThereIsNoMemoryEndTheirChannelAndReachNoOther() {
+        EmbeddedChannel unlucky = withoutMemory();
+        EmbeddedChannel next = new EmbeddedChannel();
         put(unlucky, "secret");
 
         assertThatThrownBy(() -> sending.flush(unlucky)).isInstanceOf(OutOfMemoryError.class);

@@ -45,6 +45,23 @@ final class StalledConnectionsTest {
     }
 
     @Test
+    void moreBytesThatHaveToWaitAreNoProgress() {
+        StalledConnections stalled = new StalledConnections(loop, new HeldMemory(1, 100));
+        Holder slow = holder(40);
+        Holder growing = holder(40);
+        stalled.check(0);
+        slow.progress++;
+        stalled.check(SECOND);
+        growing.progress--;
+        holder(30);
+
+        stalled.check(2 * SECOND);
+
+        assertThat(growing.closed).isTrue();
+        assertThat(slow.closed).isFalse();
+    }
+
+    @Test
     void nothingIsClosedWithinTheLimit() {
         StalledConnections stalled = new StalledConnections(loop, new HeldMemory(1, 100));
         Holder waiting = holder(100);
