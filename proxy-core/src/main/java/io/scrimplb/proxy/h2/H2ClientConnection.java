@@ -36,7 +36,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
     /** Bytes of body data that wait in the streams. */
     private long waitingBytes;
 
-    /** Waiting bytes that have gone on, to the socket or to an endpoint. */
+    /** Waiting bytes that have gone on, to the socket or to an endpoint, and the uploads of closed streams. */
     private long releasedBytes;
 
     /** Part of the waiting bytes that the client has sent. */
@@ -219,6 +219,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
         waitingBytes += bytes;
         releasedBytes -= Math.min(0, bytes);
         super.hold(bytes);
+    }
+
+    /** A stream closes. Its forwarded bytes stay in {@link #progressMark}, whose fall would hide the progress of others. */
+    void keepProgress(long forwardedBytes) {
+        releasedBytes += forwardedBytes;
     }
 
     @Override

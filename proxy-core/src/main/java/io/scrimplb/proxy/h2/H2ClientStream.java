@@ -271,6 +271,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
             return;
         }
         closed = true;
+        connection.keepProgress(forwardedBytes());
         output.close();
         input.close();
         if (!reset && !stream.isResetSent()) {

@@ -74,6 +74,7 @@ public final class LingeringClose extends SweptHandler {
      */
     public static long pendingMark(Channel channel) {
         // Tells which buffer is the oldest. The number of pending bytes would also change with each answer to a PING.
+        // Small buffers are reused, but a false stall needs the same one in front at every sweep of a deadline.
         ChannelOutboundBuffer waiting = channel.unsafe().outboundBuffer();
         Object oldest = waiting == null ? null : waiting.current();
         return oldest == null ? -1 : System.identityHashCode(oldest);

@@ -92,6 +92,6 @@ final class H2ClientConnectionTest {
         connection.hold(-1000);
 
         assertThat(connection.heldBytes()).isEqualTo(1000);
-        assertThat(connection.progressMark()).isNotEqualTo(before);
+        assertThat(connection.progressMark()).isGreaterThan(before);
     }
 }
