@@ -139,13 +139,9 @@ public final class SendBuffer {
     /** Passes the content of the buffer to the channel, which sends it at its next flush. */
     private void spill(Channel to) {
         boolean open = pendingBytes(to) >= 0;
-        ByteBuf copy;
-        try {
-            copy = buffer.isReadable() && open ? copy(to, buffer) : null;
-        } finally {
-            // Cleared first, because the write runs handlers that may add more.
-            buffer.clear();
-        }
+        ByteBuf copy = buffer.isReadable() && open ? copy(to, buffer) : null;
+        // Cleared first, because the write runs handlers that may add more.
+        buffer.clear();
         if (copy != null) {
             write(to, copy);
         }

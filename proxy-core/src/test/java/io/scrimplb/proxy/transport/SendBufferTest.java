@@ -264,6 +264,19 @@ class SendBufferTest {
     }
 
     @Test
+    void whatAHandlerPutsWhileAChannelEndsForLackOfMemoryIsKept() {
+        EmbeddedChannel unlucky = withoutMemory();
+        EmbeddedChannel other = new EmbeddedChannel();
+        unlucky.closeFuture().addListener(closed -> put(other, "last words"));
+        put(unlucky, "lost");
+
+        assertThatThrownBy(() -> sending.flush(unlucky)).isInstanceOf(OutOfMemoryError.class);
+        sending.flush(other);
+
+        assertThat(sent(other)).isEqualTo("last words");
+    }
+
+    @Test
     void bytesForWhichThereIsNoMemoryEndTheirChannelAndReachNoOther() {
         EmbeddedChannel unlucky = withoutMemory();
         EmbeddedChannel next = new EmbeddedChannel();
