@@ -22,8 +22,8 @@
     <project.build.outputTimestamp>2026-11-21T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
 
-    <netty.version>4.2.18.Final</netty.version>
-    <netty-tcnative.version>2.0.84.Final</netty-tcnative.version>
+    <netty.version>4.2.21.Final</netty.version>
+    <netty-tcnative.version>2.0.86.Final</netty-tcnative.version>
     <jgroups.version>5.5.7.Final</jgroups.version>
     <jackson.version>2.22.1</jackson.version>
     <micrometer.version>1.17.2</micrometer.version>
@@ -31,7 +31,7 @@
     <slf4j.version>2.0.20</slf4j.version>
     <picocli.version>4.7.7</picocli.version>
     <semver4j.version>6.0.0</semver4j.version>
-    <postgresql.version>42.7.8</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <dnsjava.version>3.6.3</dnsjava.version>
     <jspecify.version>1.0.1</jspecify.version>
     <acme4j.version>4.0.0</acme4j.version>

@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  * Saves system calls, and works around faults. Netty adds each new channel to the epoll set and changes it immediately afterwards, when the
  * channel begins to read or connect. Here a new channel is added before the next wait, with all that it waits for by then.
  *
- * <p>Works around two faults of Netty's epoll in 4.2.18 that lose connections:
+ * <p>Works around two faults of Netty's epoll in 4.2.21 that lose connections:
  *
  * <ul>
  *   <li>A channel that waits for no event is removed from the epoll set (netty/netty#16689), but Netty still counts it as a

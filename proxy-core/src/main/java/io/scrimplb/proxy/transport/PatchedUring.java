@@ -8,7 +8,7 @@ import io.netty.channel.IoRegistration;
 import io.netty.util.concurrent.ThreadAwareExecutor;
 
 /**
- * Works around a fault of Netty's io_uring in 4.2.18 that can crash the JVM when an event loop ends.
+ * Works around a fault of Netty's io_uring in 4.2.21 that can crash the JVM when an event loop ends.
  *
  * <p>A loop always has a read of its eventfd under way, so that it can be woken. At the end Netty cancels that read and frees its buffer
  * without waiting for the outcome. On a busy machine the kernel may still do the read, and write into freed memory. Netty does wait for the

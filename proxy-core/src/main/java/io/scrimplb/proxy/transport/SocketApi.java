@@ -25,7 +25,7 @@ public enum SocketApi {
     NIO("NIO");
 
     /**
-     * Disables Netty's multishot poll (IORING_POLL_ADD_MULTI), which in 4.2.18 can miss a reset. A reset that arrives while
+     * Disables Netty's multishot poll (IORING_POLL_ADD_MULTI), which in 4.2.21 can miss a reset. A reset that arrives while
      * data is unread is reported together with the data. The read then takes the data, and the reset is never reported again,
      * so the connection stays open for ever. A separate poll for each read checks the state again. Netty reads the property
      * when its class is loaded. A value set by the user is kept.
