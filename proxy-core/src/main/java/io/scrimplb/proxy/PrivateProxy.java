@@ -12,7 +12,6 @@ import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
-import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.AccessLog;
@@ -29,7 +28,6 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 
 /**
  * The data side of a proxy for rehearsals: it forwards to one endpoint, on loopback ports that nobody else knows. It shares nothing with
@@ -41,10 +39,9 @@ final class PrivateProxy implements AutoCloseable {
 
     private final EventLoops loops;
     private final Listeners listeners;
-    private final ListenerHandle tcp = new ListenerHandle("tcp", new ListenerCounters("tcp", 1));
+
     private final ListenerHandle http = new ListenerHandle("http", new ListenerCounters("http", 1));
-    private final Map<ListenerHandle, ListenerSpec> specs = Map.of(
-            tcp, new TcpListenerSpec(tcp.name(), anyPort(), HOST), http, new HttpListenerSpec(http.name(), anyPort()));
+    private final ListenerSpec spec = new HttpListenerSpec(http.name(), anyPort());
 
     /** @param loops a single event loop, which belongs to this object from now on */
     PrivateProxy(EventLoops loops, TlsContextFactory tls, InetSocketAddress endpoint, AccessLog log) {
@@ -52,14 +49,14 @@ final class PrivateProxy implements AutoCloseable {
         Snapshot snapshot = CompiledSpec.empty(1, tls)
                 .next(new ProxySpec(
                         1,
-                        List.copyOf(specs.values()),
+                        List.of(spec),
                         List.of(new RouteSpec(http.name(), HOST, "/", HOST)),
                         List.of(new UpstreamSpec(
                                 HOST, BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec(HOST, endpoint, 1, false)))),
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of()))
-                .snapshot(specs, TrustedNetworks.NONE, Map.of());
+                .snapshot(Map.of(http, spec), TrustedNetworks.NONE, Map.of());
         listeners = new Listeners(loops, new ProxyContext(() -> snapshot, log, 1, Duration.ZERO), new ClientLimit());
     }
 
@@ -68,19 +65,10 @@ final class PrivateProxy implements AutoCloseable {
         return new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     }
 
-    /** Forwards connections to the endpoint. */
-    ListeningSockets openTcp() throws IOException {
-        return open(tcp);
-    }
-
     /** Forwards requests for {@link #HOST} to the endpoint. */
     ListeningSockets openHttp() throws IOException {
-        return open(http);
-    }
 
-    private ListeningSockets open(ListenerHandle handle) throws IOException {
-        return ListeningSockets.bind(
-                loops, anyPort(), listeners.connections(Objects.requireNonNull(specs.get(handle)), handle));
+        return ListeningSockets.bind(loops, anyPort(), listeners.connections(spec, http));
     }
 
     /** Closes the event loop and all its connections. */

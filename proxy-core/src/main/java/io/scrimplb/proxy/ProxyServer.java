@@ -21,9 +21,8 @@ import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.tls.ServerCertificate;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.HeldMemory;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.Shedding;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.Swept;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.tunnel.TunnelHub;
@@ -71,11 +70,6 @@ public final class ProxyServer implements AutoCloseable {
     private volatile Map<String, InetSocketAddress> boundAddresses = Map.of();
     private volatile long swaps;
     private boolean closed;
-
-    /** Guards the next field. Not the lock of the proxy, which must take new routes during a rehearsal. */
-    private final Object rehearsing = new Object();
-
-    private boolean sheddingRehearsed;
 
     private ProxyServer(ProxyOptions options) {
         loops = EventLoops.start(options.socketApis(), options.eventLoops());
@@ -265,25 +259,14 @@ public final class ProxyServer implements AutoCloseable {
         return boundAddresses;
     }
 
-    /** Memory that waits for slow clients and endpoints. */
-    public HeldMemory heldMemory() {
-        return loops.held();
+    /** The memory that connections may hold, and what they hold. */
+    public MemoryBudget memory() {
+        return loops.memory();
     }
 
     /** Number of requests and sessions in progress. */
     public int activeExchanges() {
         return context.active();
-    }
-
-    /**
-     * Closes what a step includes to save memory, until another step is set. To be called by whoever watches the heap. Never
-     * blocks.
-     */
-    public void shed(Shedding step) {
-        clients.shut(step == Shedding.ALL);
-        for (Loop loop : loops.loops()) {
-            loop.executor().execute(() -> loop.shed(step));
-        }
     }
 
     /**
@@ -311,25 +294,7 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     /**
-     * Runs the code for {@link #shed} once, so that its classes are loaded before the heap is full. To be called soon after the
-     * start. Ends the shedding that goes on. Blocks for a fraction of a second.
-     */
-    public void rehearseShedding() throws IOException {
-        shed(Shedding.NONE);
-        rehearseSheddingOnce();
-    }
-
-    private void rehearseSheddingOnce() throws IOException {
-        synchronized (rehearsing) {
-            if (!sheddingRehearsed) {
-                SheddingWarmUp.run(loops.api(), tls);
-                sheddingRehearsed = true;
-            }
-        }
-    }
-
-    /**
-     * Makes the JVM load and compile the code that clients need, and that of {@link #rehearseShedding}, which would otherwise delay the
+     * Makes the JVM load and compile the code that clients need, which would otherwise delay the
      * first of them. Blocks. Has no effect on clients, metrics and logs.
      *
      * @param limit longest time for the requests that it sends
@@ -337,9 +302,7 @@ public final class ProxyServer implements AutoCloseable {
      * @throws IOException if no port can be opened
      */
     public int warmUp(Duration limit) throws IOException {
-        int answered = RequestWarmUp.run(loops.api(), tls, limit);
-        rehearseSheddingOnce();
-        return answered;
+        return RequestWarmUp.run(loops.api(), tls, limit);
     }
 
     /** Explains what would happen to a request now. Changes nothing. Any thread but an event loop, since it may take some ten ms. */

@@ -1,23 +1,14 @@
 package io.scrimplb.proxy;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.scrimplb.proxy.partners.AcceptingSocket;
-import io.scrimplb.proxy.spec.HttpListenerSpec;
-import io.scrimplb.proxy.spec.LimitSpec;
-import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.transport.EventLoops;
-import io.scrimplb.proxy.transport.Shedding;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
@@ -34,32 +25,6 @@ class RequestWarmUpTest {
     void allItsRequestsAreAnsweredWithoutEpoll() throws Exception {
         assertThat(warmUp(ProxyOptions.defaults().withTransport(ProxyOptions.Transport.NIO)))
                 .isEqualTo(RequestWarmUp.REQUESTS);
-    }
-
-    /** On a slow machine it ends after the start, when the heap may be full already. */
-    @Test
-    void itDoesNotEndTheSheddingOfTheProxy() throws Exception {
-        try (ProxyServer proxy = ProxyServer.create(ProxyOptions.defaults())) {
-            proxy.apply(new ProxySpec(
-                    1,
-                    List.of(new HttpListenerSpec("web", PrivateProxy.anyPort())),
-                    List.of(),
-                    List.of(),
-                    LimitSpec.defaults(),
-                    TimeoutSpec.defaults(),
-                    List.of()));
-            try (Socket idle = new Socket()) {
-                idle.connect(proxy.boundListeners().get("web"));
-                idle.setSoTimeout(20_000);
-                idle.getOutputStream().write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-                assertThat(idle.getInputStream().read()).isEqualTo('H');
-                proxy.shed(Shedding.ALL);
-
-                proxy.warmUp(Duration.ofMillis(1));
-
-                assertThatNoException().as("it is closed").isThrownBy(idle.getInputStream()::readAllBytes);
-            }
-        }
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.admin;
 
+import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
@@ -7,9 +8,9 @@ import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.scrimplb.proxy.transport.LastingLoops;
-import io.scrimplb.proxy.transport.LastingServerChannel;
+import io.scrimplb.proxy.transport.FailFastLoops;
 import java.net.BindException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -77,7 +78,7 @@ public final class AdminServer implements AutoCloseable {
         }
         HostGuard guard = host.isLoopbackAddress() ? new HostGuard(address.getHostString()) : null;
         EventLoopGroup loop =
-                new LastingLoops(1, new DefaultThreadFactory("scrimp-admin", true), NioIoHandler.newFactory());
+                new FailFastLoops(1, new DefaultThreadFactory("scrimp-admin", true), NioIoHandler.newFactory());
         ThreadPoolExecutor workers = workers();
         ResourceWorkers resourceWorkers = new ResourceWorkers();
         AdminHandler handler = new AdminHandler(
@@ -85,9 +86,16 @@ public final class AdminServer implements AutoCloseable {
                         token, settings.keys(), new WrongTokens(workers, System::nanoTime), InstantSource.system()),
                 guard,
                 new ResourceTable(new BuiltInPages(sources, workers, resourceWorkers).all()));
-        Channel server = socket(new AdminPipeline(handler));
-        loop.register(server).syncUninterruptibly();
-        ChannelFuture bound = server.bind(address).awaitUninterruptibly();
+        ChannelFuture bound = new ServerBootstrap()
+                .group(loop)
+                .channel(NioServerSocketChannel.class)
+                .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                // Pooled memory would never be returned, and there are only a few requests a minute.
+                .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
+                .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
+                .childHandler(new AdminPipeline(handler))
+                .bind(address)
+                .awaitUninterruptibly();
         if (!bound.isSuccess()) {
             stop(loop, workers, resourceWorkers);
             String reason = String.valueOf(bound.cause().getMessage());
@@ -98,19 +106,9 @@ public final class AdminServer implements AutoCloseable {
                                     + "; choose another one, or \"off\""
                             : "admin-address " + shown + " cannot be opened: " + reason);
         }
-        return new AdminServer(loop, workers, resourceWorkers, server);
-    }
-
-    private static Channel socket(AdminPipeline connections) {
-        Channel server = new LastingServerChannel(connection -> {
-            // Pooled memory would never be returned, and there are only a few requests a minute.
-            connection.config().setAllocator(UnpooledByteBufAllocator.DEFAULT);
-            connection.config().setRecvByteBufAllocator(new FixedRecvByteBufAllocator(READ_BYTES));
-            connection.pipeline().addLast(connections);
-        });
-        server.config().setOption(ChannelOption.SO_BACKLOG, BACKLOG);
-        server.pipeline().addLast(new AcceptFailures());
-        return server;
+        // After Netty's acceptor, which pauses after a failure.
+        bound.channel().pipeline().addLast(new AcceptFailures());
+        return new AdminServer(loop, workers, resourceWorkers, bound.channel());
     }
 
     private static ThreadPoolExecutor workers() {

@@ -19,7 +19,7 @@ import io.netty.channel.socket.nio.NioDatagramChannel;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.AddressText;
-import io.scrimplb.proxy.transport.LastingLoops;
+import io.scrimplb.proxy.transport.FailFastLoops;
 import io.scrimplb.seed.IoErrorText;
 import io.scrimplb.seed.address.HostAddresses;
 import java.io.IOException;
@@ -52,7 +52,7 @@ final class DnsServer implements AutoCloseable {
     private static final WriteBufferWaterMark UNSENT_BYTES = new WriteBufferWaterMark(8 << 10, 16 << 10);
 
     private final EventLoopGroup loop =
-            new LastingLoops(1, new DefaultThreadFactory("scrimp-dns", true), NioIoHandler.newFactory());
+            new FailFastLoops(1, new DefaultThreadFactory("scrimp-dns", true), NioIoHandler.newFactory());
     private final InetSocketAddress address;
     private final List<InetAddress> virtual;
     private final Zone zone;

@@ -47,7 +47,10 @@ public final class AppMetricNames {
     /** Gauge: the part of the buffers that waits for slow clients and applications. */
     public static final String BUFFERS_WAITING = "scrimp_buffers_waiting_bytes";
 
-    /** Counter: connections that were closed because too much waited for slow clients and applications. */
+    /** Gauge: part of the memory budget that is in use. */
+    public static final String MEMORY_BUDGET_USED = "scrimp_memory_budget_used_ratio";
+
+    /** Counter: connections that were closed to keep the memory budget. */
     public static final String STALLED_CLOSED = "scrimp_stalled_connections_closed_total";
 
     /** Counter; label {@code result}. */

@@ -14,6 +14,8 @@ import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.MetricNames;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
+import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Clock;
@@ -186,28 +188,19 @@ public final class Metrics implements AutoCloseable {
                 .register(registry));
     }
 
-    /**
-     * Adds the memory of network buffers. All are asked at each scrape, on any thread.
-     *
-     * @param taken bytes that Netty has taken
-     * @param waiting bytes that wait for slow clients and applications
-     * @param closed number of connections that were closed because too many bytes waited
-     */
-    public void buffers(Supplier<Number> taken, Supplier<Number> waiting, Supplier<Number> closed) {
-        heldSources.add(closed);
-        add(registry -> Gauge.builder(AppMetricNames.BUFFER_MEMORY, taken)
+    /** Adds the memory budget of the connections. */
+    public void memory(MemoryBudget budget) {
+        add(registry -> Gauge.builder(AppMetricNames.BUFFER_MEMORY, budget::takenBufferBytes)
                 .description("Memory for network buffers, including what is kept for later.")
-                .strongReference(true)
                 .register(registry));
-        add(registry -> Gauge.builder(AppMetricNames.BUFFERS_WAITING, waiting)
+        add(registry -> Gauge.builder(AppMetricNames.BUFFERS_WAITING, () -> budget.used(Area.BUFFERS))
                 .description("Memory of network buffers that wait for slow clients and applications.")
-                .strongReference(true)
                 .register(registry));
-        add(registry -> FunctionCounter.builder(
-                        AppMetricNames.STALLED_CLOSED,
-                        closed,
-                        source -> source.get().doubleValue())
-                .description("Connections that were closed because too many bytes waited for slow clients.")
+        add(registry -> Gauge.builder(AppMetricNames.MEMORY_BUDGET_USED, budget::utilization)
+                .description("Part of the memory for connections that is in use. At 1, connections are closed.")
+                .register(registry));
+        add(registry -> FunctionCounter.builder(AppMetricNames.STALLED_CLOSED, budget, MemoryBudget::evicted)
+                .description("Connections that were closed because the memory for connections was used up.")
                 .register(registry));
     }
 

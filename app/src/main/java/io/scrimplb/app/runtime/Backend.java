@@ -319,7 +319,7 @@ public final class Backend implements RunningRole {
         return threads;
     }
 
-    @Override
+    /** The bound admin address; empty if it is off. */
     public Optional<InetSocketAddress> adminAddress() {
         return Optional.ofNullable(admin).map(AdminServer::address);
     }

@@ -27,9 +27,6 @@ import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyServer;
-import io.scrimplb.proxy.transport.HeldMemory;
-import io.scrimplb.proxy.transport.Shedding;
-import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Clock;
 import java.time.Duration;
@@ -129,8 +126,7 @@ public final class LoadBalancer implements RunningRole {
         store.listen(fleet.configurationChanges());
         certificates.listen(delivery::deliver);
         metrics.traffic(proxy.traffic());
-        HeldMemory held = proxy.heldMemory();
-        metrics.buffers(held::takenBytes, held::bytes, held::closed);
+        metrics.memory(proxy.memory());
         metrics.certificates(certificates::status);
         metrics.members(cluster::count);
         metrics.maintenance(() -> config.shared().closed(Instant.now()));
@@ -267,7 +263,7 @@ public final class LoadBalancer implements RunningRole {
         return proxy.boundListeners();
     }
 
-    @Override
+    /** The bound admin address; empty if it is off. */
     public Optional<InetSocketAddress> adminAddress() {
         return Optional.ofNullable(released ? null : admin).map(AdminServer::address);
     }
@@ -372,17 +368,6 @@ public final class LoadBalancer implements RunningRole {
             threads.put("the admin address", admin.thread());
         }
         return threads;
-    }
-
-    @Override
-    public boolean shed(Shedding step) {
-        proxy.shed(step);
-        return step == Shedding.ALL;
-    }
-
-    @Override
-    public void rehearseShedding() throws IOException {
-        proxy.rehearseShedding();
     }
 
     private boolean inNoCluster() {

@@ -9,7 +9,7 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logs for the watchdog, and ends the process. Uses its own thread, because writing to stderr blocks if its reader has
+ * Ends the process with a last line. Uses its own thread, because writing to stderr blocks if its reader has
  * stopped. The thread is started in advance, because a full heap allows no new one.
  */
 final class ProcessControl implements Watchdog.Machine {
@@ -22,8 +22,6 @@ final class ProcessControl implements Watchdog.Machine {
 
     private final FileOutputStream stderr = new FileOutputStream(FileDescriptor.err);
     private final Thread speaker = new Thread(this::speak, "scrimp-watchdog-log");
-    /** The next task that logs; null if there is none. */
-    private volatile @Nullable Runnable nextLog;
 
     private volatile byte @Nullable [] lastLine;
     private volatile boolean lastLineTaken;
@@ -45,39 +43,21 @@ final class ProcessControl implements Watchdog.Machine {
 
     @Override
     public boolean debugged() {
-        try {
-            return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-                    .anyMatch(argument -> argument.contains("jdwp"));
-        } catch (OutOfMemoryError | LinkageError e) {
-            return false;
-        }
-    }
-
-    @Override
-    public void say(Runnable line) {
-        nextLog = line;
-        LockSupport.unpark(speaker);
+        return ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+                .anyMatch(argument -> argument.contains("jdwp"));
     }
 
     private void speak() {
-        while (true) {
-            Runnable next = nextLog;
-            byte[] last = lastLine;
-            try {
-                if (last != null) {
-                    stderr.write(last);
-                    lastLineTaken = true;
-                    return;
-                } else if (next != null) {
-                    nextLog = null;
-                    next.run();
-                } else {
-                    LockSupport.park(this);
-                }
-            } catch (IOException | RuntimeException | Error e) {
-                // There is no reader, or no memory.
-                lastLineTaken = last != null;
-            }
+        byte[] last;
+        while ((last = lastLine) == null) {
+            LockSupport.park(this);
+        }
+        try {
+            stderr.write(last);
+        } catch (IOException e) {
+            // There is no reader.
+        } finally {
+            lastLineTaken = true;
         }
     }
 

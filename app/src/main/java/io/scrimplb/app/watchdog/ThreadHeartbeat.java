@@ -33,7 +33,6 @@ final class ThreadHeartbeat implements Runnable {
     private volatile byte[] memory = NOTHING;
 
     private int missed;
-    private int starved;
 
     ThreadHeartbeat(String name, Executor thread) {
         this.name = name;
@@ -49,12 +48,11 @@ final class ThreadHeartbeat implements Runnable {
         State seen = state;
         if (seen == State.ANSWERED) {
             missed = 0;
-            starved = 0;
+
         } else if (counts) {
             missed++;
-            starved += seen == State.STARVED ? 1 : 0;
         }
-        if (seen != State.ASKED) {
+        if (seen == State.ANSWERED) {
             ask();
         }
     }
@@ -63,8 +61,6 @@ final class ThreadHeartbeat implements Runnable {
         state = State.ASKED;
         try {
             thread.execute(this);
-        } catch (OutOfMemoryError e) {
-            state = State.STARVED;
         } catch (RejectedExecutionException ended) {
             // The thread has ended and will never answer.
             memory = NOTHING;
@@ -85,24 +81,18 @@ final class ThreadHeartbeat implements Runnable {
         }
     }
 
+    String name() {
+        return name;
+    }
+
     /** Checks without an answer since the last one. */
     int missed() {
         return missed;
     }
 
-    /** Those of them that failed for lack of memory. */
-    int starved() {
-        return starved;
-    }
-
-    /** Whether an answer is pending. */
-    boolean waits() {
-        return state != State.ANSWERED;
-    }
-
-    /** Whether the thread has ever answered. */
-    boolean known() {
-        return runner != null;
+    /** Whether the thread had no memory for a request. */
+    boolean starved() {
+        return state == State.STARVED;
     }
 
     /** Stack of the thread; empty if it has never answered. */

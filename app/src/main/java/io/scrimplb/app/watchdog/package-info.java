@@ -1,4 +1,4 @@
-/** Ends a process that no longer serves anybody, and frees memory before it comes to that. */
+/** Ends a process that no longer serves anybody. */
 @NullMarked
 package io.scrimplb.app.watchdog;
 

@@ -27,6 +27,7 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.MetricNames;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.seed.PushResult;
 import io.scrimplb.testing.Prerequisite;
 import java.io.ByteArrayOutputStream;
@@ -105,7 +106,7 @@ class MetricsPageTest {
                 true, 1, Map.of("load balancers", new OrchestratorFigures.Machines(3, 2)), Map.of()));
         metrics.virtualIp(() -> true);
         metrics.database(StoreStatus.Way.class, () -> StoreStatus.Way.PUSH, () -> 1);
-        metrics.buffers(() -> 1, () -> 1, () -> 1);
+        metrics.memory(new MemoryBudget(1));
         for (Role role : Role.values()) {
             for (MemberEvent event : MemberEvent.values()) {
                 metrics.memberChanged(role, event);

@@ -2,7 +2,6 @@ package io.scrimplb.app.watchdog;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.proxy.transport.Shedding;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -21,93 +20,40 @@ import java.util.concurrent.RejectedExecutionException;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-/** When the watchdog frees memory and when it ends the process, with a simulated clock and heap. */
+/** When the watchdog ends the process, with a simulated clock. */
 final class WatchdogTest {
     private static final Duration SECOND = Duration.ofNanos(Watchdog.PERIOD_NANOS);
 
-    private final List<Shedding> shed = new ArrayList<>();
     private final List<String> ends = new ArrayList<>();
     private final Queue<Runnable> waiting = new ArrayDeque<>();
     private Executor thread = Runnable::run;
-    private Executor health = Runnable::run;
-    private boolean refuses;
+
     private boolean debugged;
     private long nowNanos = 12345;
-    private final FakeHeap heap = new FakeHeap();
-
-    private static final class FakeHeap extends HeapMonitor {
-        boolean full;
-        boolean collects = true;
-        /** Whether a collection frees enough memory. */
-        boolean garbage;
-
-        boolean starves;
-
-        long pausedNanos;
-        /** Whether there is no memory to ask how long collections took. */
-        boolean silent;
-        /** Duration of the watchdog's own collections. */
-        long collectionNanos;
-
-        @Override
-        boolean isFull() {
-            if (starves) {
-                throw new OutOfMemoryError("as if");
-            }
-            return full;
-        }
-
-        @Override
-        boolean collect() {
-            full &= !garbage;
-            pausedNanos += collectionNanos;
-            return collects;
-        }
-
-        @Override
-        long pausedNanos() {
-            return silent ? UNKNOWN : pausedNanos;
-        }
-    }
 
     private final WatchedRole role = new WatchedRole() {
         @Override
         public Map<String, Executor> threads() {
             return Map.of("event loop 1", task -> thread.execute(task));
         }
-
-        @Override
-        public boolean shed(Shedding step) {
-            shed.add(step);
-            return step == Shedding.ALL && refuses;
-        }
     };
 
-    private final Watchdog watchdog = new Watchdog(
-            role,
-            heap,
-            new Watchdog.Machine() {
-                @Override
-                public long nanoTime() {
-                    return nowNanos;
-                }
+    private final Watchdog watchdog = new Watchdog(role, new Watchdog.Machine() {
+        @Override
+        public long nanoTime() {
+            return nowNanos;
+        }
 
-                @Override
-                public boolean debugged() {
-                    return debugged;
-                }
+        @Override
+        public boolean debugged() {
+            return debugged;
+        }
 
-                @Override
-                public void say(Runnable line) {
-                    line.run();
-                }
-
-                @Override
-                public void end(byte[] line) {
-                    ends.add(new String(line, StandardCharsets.UTF_8));
-                }
-            },
-            task -> health.execute(task));
+        @Override
+        public void end(byte[] line) {
+            ends.add(new String(line, StandardCharsets.UTF_8));
+        }
+    });
 
     private void check(int times, Duration apart) {
         for (int i = 0; i < times; i++) {
@@ -129,22 +75,6 @@ final class WatchdogTest {
         check(10_000, SECOND);
 
         assertThat(ends).isEmpty();
-        assertThat(shed).isEmpty();
-    }
-
-    @Test
-    void checksWithoutMemoryEndTheProcess() {
-        heap.starves = true;
-        check(Watchdog.STARVED_CHECKS - 1, SECOND);
-        heap.starves = false;
-        check(1, SECOND);
-        heap.starves = true;
-        check(Watchdog.STARVED_CHECKS - 1, SECOND);
-        assertThat(ends).isEmpty();
-
-        check(1, SECOND);
-
-        assertThat(ends).singleElement().asString().contains("no memory even to check it");
     }
 
     @Test
@@ -152,30 +82,13 @@ final class WatchdogTest {
         check(1, SECOND);
         thread = WatchdogTest::starve;
 
-        check(Watchdog.STARVED_CHECKS, SECOND);
-        assertThat(ends).isEmpty();
-
         check(1, SECOND);
-        assertThat(ends)
-                .containsExactly(
-                        "scrimp: the heap is full and event loop 1 cannot serve any more; ending with exit code 1"
-                                + " to be started again. It needs a larger heap (-Xmx)\n");
+
+        assertThat(ends).singleElement().asString().startsWith("scrimp: out of memory; ending with exit code 1");
     }
 
     @Test
-    void aThreadThatGetsMemoryInTimeDoesNotEndTheProcess() {
-        for (int i = 0; i < 100; i++) {
-            thread = WatchdogTest::starve;
-            check(Watchdog.STARVED_CHECKS - 1, SECOND);
-            thread = Runnable::run;
-            check(2, SECOND);
-        }
-
-        assertThat(ends).isEmpty();
-    }
-
-    @Test
-    void aHangingThreadHasMoreTimeWhileThereIsMemory() {
+    void aHangingThreadEndsTheProcessAfterTwoMinutes() {
         hang();
 
         check(Watchdog.STUCK_CHECKS, SECOND);
@@ -271,195 +184,11 @@ final class WatchdogTest {
     }
 
     @Test
-    void idleConnectionsAreClosedFirstAndOthersOnlyIfTheHeapStaysFull() {
-        heap.full = true;
-
-        check(Watchdog.COLLECTING_CHECK - 1, SECOND);
-        assertThat(shed).containsOnly(Shedding.IDLE);
-
-        check(1, SECOND);
-        assertThat(shed).endsWith(Shedding.ALL);
-        heap.full = false;
-        check(2, SECOND);
-        assertThat(shed).endsWith(Shedding.ALL, Shedding.NONE);
-        assertThat(ends).isEmpty();
-    }
-
-    @Test
-    void nothingMoreIsClosedIfACollectionFreesEnough() {
-        heap.full = true;
-        heap.garbage = true;
-
-        check(20, SECOND);
-
-        assertThat(shed).doesNotContain(Shedding.ALL).endsWith(Shedding.NONE);
-    }
-
-    /**
-     * With -XX:+DisableExplicitGC the watchdog cannot know whether the heap is still full, so it must not refuse
-     * clients forever.
-     */
-    @Test
-    void withoutCollectionsNoNewConnectionIsRefused() {
-        heap.full = true;
-        heap.collects = false;
-
-        check(100, SECOND);
-
-        assertThat(shed).containsOnly(Shedding.IDLE);
-    }
-
-    /** For example because its tunnels are always busy. */
-    @Test
-    void refusingConnectionsForLongEndsTheProcess() {
-        heap.full = true;
-        refuses = true;
-
-        check(Watchdog.COLLECTING_CHECK + Watchdog.REFUSING_CHECKS - 2, SECOND);
+    void aThreadThatDiesForLackOfMemoryEndsTheProcess() {
+        watchdog.died(new Thread(() -> {}), new IllegalStateException("as if"));
         assertThat(ends).isEmpty();
 
-        check(1, SECOND);
-        assertThat(ends).singleElement().asString().contains("new connections are refused");
-    }
-
-    @Test
-    void anAdminAddressThatStopsAnsweringWithAFullHeapEndsTheProcess() {
-        heap.full = true;
-        check(1, SECOND);
-        health = task -> {};
-        check(1, SECOND);
-        heap.full = false;
-
-        check(Watchdog.SILENT_CHECKS - 1, SECOND);
-        assertThat(ends).isEmpty();
-
-        check(1, SECOND);
-        assertThat(ends).singleElement().asString().contains("the admin address does not answer");
-    }
-
-    /** A firewall may block the process's own address. */
-    @Test
-    void anAdminAddressThatNeverAnsweredDoesNotEndTheProcess() {
-        heap.full = true;
-        health = task -> {};
-
-        check(1_000, SECOND);
-
-        assertThat(ends).isEmpty();
-    }
-
-    @Test
-    void theAdminAddressIsNotCheckedAfterItHasAnswered() {
-        List<Runnable> asked = new ArrayList<>();
-        health = asked::add;
-        check(1_000, SECOND);
-        assertThat(asked).isEmpty();
-
-        heap.full = true;
-        check(3, SECOND);
-        heap.full = false;
-        check(3, SECOND);
-        asked.forEach(Runnable::run);
-        check(1_000, SECOND);
-
-        assertThat(asked).hasSize(1);
-        assertThat(ends).isEmpty();
-    }
-
-    @Test
-    void aFullHeapAloneDoesNotEndTheProcess() {
-        heap.full = true;
-
-        check(10_000, SECOND);
-
-        assertThat(ends).isEmpty();
-    }
-
-    private void collect(int seconds, Duration ofEach) {
-        for (int i = 0; i < seconds; i++) {
-            heap.pausedNanos += ofEach.toNanos();
-            check(1, SECOND);
-        }
-    }
-
-    @Test
-    void collectionsThatTakeAllTheTimeEndTheProcess() {
-        heap.full = true;
-        heap.pausedNanos = 1;
-        check(1, SECOND);
-
-        collect(Watchdog.LOST_SECONDS, Duration.ofMillis(980));
-        assertThat(ends).isEmpty();
-
-        collect(5, Duration.ofMillis(980));
-        assertThat(ends).first().asString().contains("collecting garbage takes all the time");
-    }
-
-    /** A heap without free memory refuses the watchdog's own questions now and then. */
-    @Test
-    void collectionsThatTakeAllTheTimeEndTheProcessEvenIfTheirTimeIsOftenUnknown() {
-        heap.full = true;
-        heap.pausedNanos = 1;
-        check(1, SECOND);
-
-        for (int i = 0; i < Watchdog.LOST_SECONDS + 5; i++) {
-            heap.silent = i % 3 != 2;
-            collect(1, Duration.ofMillis(980));
-        }
-
-        assertThat(ends).first().asString().contains("collecting garbage takes all the time");
-    }
-
-    @Test
-    void collectionsThatLeaveAFifthOfTheTimeDoNotEndTheProcess() {
-        heap.full = true;
-
-        collect(1_000, Duration.ofMillis(800));
-
-        assertThat(ends).isEmpty();
-    }
-
-    /** The time of collections is read only when the heap is full, and may then cover months. */
-    @Test
-    void collectionsOfTheTimeBeforeTheHeapWasFullDoNotCount() {
-        check(100, SECOND);
-        heap.full = true;
-        heap.pausedNanos = Duration.ofHours(1).toNanos();
-
-        check(100, SECOND);
-
-        assertThat(ends).isEmpty();
-    }
-
-    /** For example a large heap that is partly swapped out. */
-    @Test
-    void collectionsThatTheWatchdogAsksForDoNotCount() {
-        heap.full = true;
-        heap.pausedNanos = 1;
-        heap.collectionNanos = Duration.ofMinutes(1).toNanos();
-
-        check(100, SECOND);
-
-        assertThat(ends).isEmpty();
-    }
-
-    @Test
-    void aPauseWithoutACollectionDoesNotEndTheProcess() {
-        heap.full = true;
-        for (int i = 0; i < 100; i++) {
-            heap.pausedNanos += Duration.ofSeconds(1).toNanos();
-            check(1, Duration.ofMinutes(1));
-        }
-
-        assertThat(ends).isEmpty();
-    }
-
-    @Test
-    void onlyTheDeathOfAThreadThatCannotBeReplacedEndsTheProcess() {
-        watchdog.died(new Thread(() -> {}, "jgroups-2,scrimp"), new OutOfMemoryError());
-        assertThat(ends).isEmpty();
-
-        watchdog.died(new Thread(() -> {}, "Timer runner-1,scrimp"), new OutOfMemoryError());
+        watchdog.died(new Thread(() -> {}), new OutOfMemoryError());
         assertThat(ends).hasSize(1);
     }
 

@@ -10,8 +10,7 @@ import java.util.concurrent.ThreadFactory;
 /**
  * Event loops that survive an {@link OutOfMemoryError}. Netty ends the thread of the loop in which one occurs, and the
  * other members then remove this one. Here the loop continues with its next iteration: the kernel reports unhandled
- * events again, and by then there may be memory. The proxy has a class like this, because neither module depends on the
- * other.
+ * events again, and by then there may be memory. JGroups allocates by lengths that a member sends, which no budget can check.
  */
 final class ClusterEventLoops extends MultiThreadIoEventLoopGroup {
     ClusterEventLoops(int count, ThreadFactory threads, IoHandlerFactory io) {

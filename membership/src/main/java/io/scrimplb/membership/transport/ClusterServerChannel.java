@@ -10,8 +10,7 @@ import java.util.function.Consumer;
 
 /**
  * A listening socket that survives an {@link OutOfMemoryError}. Netty closes the socket if it has no memory to accept a
- * connection, and no member can connect any more. This one stays open and accepts the next connection. The proxy has
- * the same class; see {@link ClusterEventLoops}.
+ * connection, and no member can connect any more. This one stays open and accepts the next connection. See {@link ClusterEventLoops}.
  */
 final class ClusterServerChannel extends NioServerSocketChannel {
     /** Pause after a failure, ms. Without it, the waiting connections would be reported again at once. */

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.transport.Footprint;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -63,6 +64,11 @@ public final class BoundConnections {
             }
             return retired;
         });
+    }
+
+    /** Bytes of heap that the connections take at most. */
+    public int heapBytes() {
+        return idle.size() * (Footprint.SOCKET + Footprint.TLS);
     }
 
     public void closeAll() {

@@ -13,6 +13,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -46,6 +47,12 @@ public final class Exchange {
 
     /** Whether the response began before the whole request was sent. The connection then cannot take another request. */
     private boolean answeredEarly;
+
+    /** Bytes of heap for the connection to the endpoint; 0 until the request has a route. */
+    private int endpointBytes;
+
+    /** Bytes of heap that were charged to the memory budget. */
+    private long chargedBytes;
 
     Exchange(ExchangeResources resources) {
         this.resources = resources;
@@ -101,6 +108,7 @@ public final class Exchange {
     void hold(HeldRequest waiting) {
         held = waiting;
         request.begin(waiting.head(), true);
+        charge();
     }
 
     /** Does not forward the request, but replies to it. The connection can stay open if the whole body has arrived. */
@@ -126,6 +134,9 @@ public final class Exchange {
             reply(e.reply());
             return;
         }
+        boolean encrypted = route.upstream().connection().protocol() == EndpointProtocol.HTTPS;
+        endpointBytes = Footprint.SOCKET + (encrypted ? Footprint.TLS : 0);
+        charge();
         search.start(from.bound(), facts);
     }
 
@@ -139,6 +150,7 @@ public final class Exchange {
             if (request.forward(in, to, client().alloc(), now())) {
                 progress.made(now());
             }
+            charge();
         } catch (MalformedBodyException e) {
             fail(e.reply());
         }
@@ -219,9 +231,31 @@ public final class Exchange {
         return to == null ? 0 : to.heldBytes();
     }
 
-    /** Ends the exchange to free memory, because nothing moves in it. */
-    public void cutOff() {
-        fail(progress.responseStarted() ? LocalReply.CLIENT_TIMEOUT : LocalReply.OVERLOADED);
+    /** Bytes of heap that the exchange takes, with its connection to an endpoint. */
+    public long heapBytes() {
+        HeldRequest waiting = held;
+        return Footprint.EXCHANGE
+                + endpointBytes
+                + request.keptBytes()
+                + accounting.keptBytes()
+                + (waiting == null ? 0 : waiting.head().bytes.length);
+    }
+
+    /** Charges the memory budget with the change of {@link #heapBytes}. An exchange that has ended gives all back. */
+    private void charge() {
+        long bytes = client == null ? 0 : heapBytes();
+        resources.loop().memory().charge(bytes - chargedBytes);
+        chargedBytes = bytes;
+    }
+
+    /** Ends the exchange to keep the memory budget. The caller closes the client's connection. */
+    public void evict() {
+        dropEndpoint();
+        if (!progress.responseStarted()) {
+            accounting.replied(LocalReply.MEMORY_LIMIT.status());
+            client().reply(LocalReply.MEMORY_LIMIT, facts, false);
+        }
+        end(ErrorCause.MEMORY_LIMIT);
     }
 
     /** What is known about the request. */
@@ -442,6 +476,9 @@ public final class Exchange {
         ClientStream from = client();
         client = null;
         snapshot = null;
+        facts.upgrade = "";
+        endpointBytes = 0;
+        charge();
         from.forget(this);
         resources.giveBack(this);
     }

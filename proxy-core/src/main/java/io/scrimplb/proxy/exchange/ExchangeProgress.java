@@ -15,12 +15,17 @@ final class ExchangeProgress {
     private static final int MAX_INTERIMS = 10_000;
 
     private final StallTimer watch = new StallTimer();
+
+    /** Runs while the client takes nothing of the response, whatever it sends. */
+    private final StallTimer unread = new StallTimer();
+
     private final MinimumRate rate = new MinimumRate();
     private int interims;
     private boolean responseStarted;
 
     void begin(long nowNanos) {
         watch.restart(nowNanos);
+        unread.restart(nowNanos);
         rate.restart();
         interims = 0;
         responseStarted = false;
@@ -66,10 +71,13 @@ final class ExchangeProgress {
             return LocalReply.BAD_RESPONSE;
         }
         long still = watch.still(client.pendingMark(), nowNanos);
+        boolean clientReads = responseStarted && !client.isWritable();
+        if (!clientReads) {
+            unread.restart(nowNanos);
+        }
         if (responseStarted) {
-            boolean clientReads = !client.isWritable();
             if (isTooSlow(clientReads, client.bytesTaken(), deadlines, nowNanos)
-                    || (clientReads && still > deadlines.clientIdle())) {
+                    || unread.still(client.pendingMark() + client.bytesTaken(), nowNanos) > deadlines.clientIdle()) {
                 return LocalReply.CLIENT_TIMEOUT;
             }
             return still > deadlines.tunnelIdle() ? LocalReply.UPSTREAM_TIMEOUT : null;

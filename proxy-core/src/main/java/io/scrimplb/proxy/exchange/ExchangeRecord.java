@@ -77,6 +77,12 @@ public final class ExchangeRecord {
         upstream = routed;
     }
 
+    /** Bytes of heap for what is kept of the request's head until the end. */
+    int keptBytes() {
+        RequestFacts about = facts;
+        return request.capacity() + (about == null ? 0 : about.upgrade.length());
+    }
+
     void connecting(InetSocketAddress to) {
         endpoint = to;
         connectNanos = -1;
@@ -130,7 +136,7 @@ public final class ExchangeRecord {
         try {
             log(of, cause, total, retries);
         } finally {
-            // Must also happen when logging ran out of memory, or the exchange counts as active for ever.
+            // Must also happen if logging fails, or the exchange counts as active for ever.
             resources.context().ended(loop);
             client = null;
             facts = null;

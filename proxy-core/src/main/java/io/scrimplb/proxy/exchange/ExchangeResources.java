@@ -7,6 +7,7 @@ import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import java.util.ArrayDeque;
 import java.util.EnumMap;
 import java.util.Map;
@@ -21,12 +22,19 @@ public final class ExchangeResources {
     /** Ended exchanges to keep for later requests. */
     private static final int MAX_SPARE_EXCHANGES = 256;
 
+    /** An exchange that has grown beyond this is not kept. */
+    private static final int MAX_SPARE_BYTES = 6 * 1024;
+
+    /** The kept exchanges take at most this part of the loop's share of the heap. */
+    private static final int SPARE_PART = 8;
+
     private static final Logger log = LoggerFactory.getLogger(ExchangeResources.class);
 
     /** Time between two log entries with a stack trace, since a client may be able to cause the same failure again and again. */
     private static final long LOG_INTERVAL_NANOS = 60_000_000_000L;
 
     private final Loop loop;
+    private final long maxSpare;
     private final ProxyContext context;
     private final RequestHead requestHead = new RequestHead();
     private final ResponseHead responseHead = new ResponseHead();
@@ -39,6 +47,8 @@ public final class ExchangeResources {
 
     public ExchangeResources(Loop loop, ProxyContext context) {
         this.loop = loop;
+        this.maxSpare =
+                Math.min(MAX_SPARE_EXCHANGES, loop.memory().budget().share(Area.HEAP) / SPARE_PART / MAX_SPARE_BYTES);
         this.context = context;
         this.passage = new RequestPassage(loop);
     }
@@ -109,7 +119,7 @@ public final class ExchangeResources {
     }
 
     void giveBack(Exchange exchange) {
-        if (spare.size() < MAX_SPARE_EXCHANGES) {
+        if (spare.size() < maxSpare && exchange.heapBytes() <= MAX_SPARE_BYTES) {
             spare.addLast(exchange);
         }
     }

@@ -63,6 +63,10 @@ final class KeptRequest {
         }
     }
 
+    int capacity() {
+        return bytes.length;
+    }
+
     String method() {
         return text(0, methodEnd);
     }

@@ -172,6 +172,11 @@ public final class OutgoingRequest {
         return headLength;
     }
 
+    /** Bytes of heap for the head, the kept part of the body, and the trailer. */
+    int keptBytes() {
+        return first.array().length + body.trailerBytes();
+    }
+
     /** Whether the body has no known length and is forwarded as data. HTTP/1.1 has to put it into chunks. */
     public boolean unframed() {
         return unframed;

@@ -5,6 +5,7 @@ import io.netty.channel.Channel;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.transport.ByteRelay;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.upstream.Attempt;
 import org.jspecify.annotations.Nullable;
@@ -64,5 +65,10 @@ public final class Tunnel implements ByteRelay.Events {
         accounting.end(ending.cause(), attempt.retries());
         attempt.end(Outcome.ANSWERED);
         attempt.reset();
+    }
+
+    @Override
+    public long keptBytes() {
+        return Footprint.EXCHANGE + accounting.keptBytes();
     }
 }

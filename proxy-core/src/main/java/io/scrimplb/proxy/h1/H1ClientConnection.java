@@ -16,10 +16,11 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.DirectClose;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.proxy.transport.SendBuffer;
-import io.scrimplb.proxy.transport.Shedding;
 import io.scrimplb.proxy.transport.StallTimer;
 import io.scrimplb.proxy.transport.SweptHandler;
 import java.io.IOException;
@@ -37,6 +38,9 @@ import org.jspecify.annotations.Nullable;
 public final class H1ClientConnection extends SweptHandler {
     /** Bytes that may wait before reading stops. */
     private static final int MAX_WAITING_BYTES = 64 * 1024;
+
+    /** Part of the budget for buffers that may wait after the client has ended its output. The buffer needs as much again to grow. */
+    private static final int HALF_CLOSED_PART = 4;
 
     private enum Phase {
         /** Waiting for a request head, or reading one. */
@@ -116,6 +120,9 @@ public final class H1ClientConnection extends SweptHandler {
         }
         input.append(bytes, context.alloc());
         advance();
+        if (input.size() > h1.loop.memory().budget().limit(Area.BUFFERS) / HALF_CLOSED_PART) {
+            evict();
+        }
     }
 
     @Override
@@ -403,17 +410,23 @@ public final class H1ClientConnection extends SweptHandler {
     }
 
     @Override
-    public void shed(Shedding step, long nowNanos) {
-        if (phase != Phase.HEAD || !stream.isWritable()) {
-            return;
-        }
-        if (input.isEmpty()) {
-            if (watch.still(stream.pendingMark(), nowNanos) > Shedding.IDLE_NANOS) {
-                close(false);
-            }
-        } else if (step == Shedding.ALL && nowNanos - heads.beginNanos() > Shedding.HEAD_NANOS) {
-            refuse(LocalReply.HEADER_TIMEOUT, false, true);
-        }
+    public Channel clientChannel() {
+        return context().channel();
+    }
+
+    @Override
+    public long heapBytes() {
+        Exchange current = exchange;
+        BoundConnections bound = stream.bound();
+        return Footprint.SOCKET
+                + (encrypted ? Footprint.TLS : 0)
+                + (current == null ? 0 : current.heapBytes())
+                + (bound == null ? 0 : bound.heapBytes());
+    }
+
+    @Override
+    public boolean isBusy() {
+        return exchange != null || !SendBuffer.isSent(clientChannel());
     }
 
     @Override
@@ -434,12 +447,20 @@ public final class H1ClientConnection extends SweptHandler {
     }
 
     @Override
-    public void cutOff() {
+    public void evict() {
         Exchange current = exchange;
-        if (current == null) {
-            LingeringClose.reset(context().channel());
+        boolean idle = !isBusy() && input.isEmpty();
+        phase = Phase.GONE;
+        h1.loop.dismiss(this);
+        input.drop();
+        if (current != null) {
+            current.evict();
+            stream.flush();
+        }
+        if (idle) {
+            clientChannel().close();
         } else {
-            current.cutOff();
+            LingeringClose.reset(clientChannel());
         }
     }
 

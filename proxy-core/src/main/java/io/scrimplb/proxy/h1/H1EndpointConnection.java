@@ -17,6 +17,7 @@ import io.scrimplb.proxy.http.MessageExcerpt;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.upstream.Connecting;
@@ -91,6 +92,12 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     public boolean usable() {
         Channel open = channel;
         return open != null && open.isActive() && !closing && !lost;
+    }
+
+    @Override
+    public int heapBytes() {
+        Channel open = channel;
+        return open == null ? 0 : Footprint.of(open);
     }
 
     void serve(Exchange next) {

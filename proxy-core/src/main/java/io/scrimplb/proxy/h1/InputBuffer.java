@@ -34,7 +34,8 @@ final class InputBuffer {
         }
         if (bytes.refCnt() > 1 || bytes.isReadOnly() || bytes.writableBytes() < more.readableBytes()) {
             int needed = bytes.readableBytes() + more.readableBytes();
-            ByteBuf joined = allocator.directBuffer(Math.max(needed * 2, 1024)).writeBytes(bytes);
+            ByteBuf joined =
+                    allocator.directBuffer(Math.max(needed + needed / 4, 1024)).writeBytes(bytes);
             drop();
             bytes = joined;
         }

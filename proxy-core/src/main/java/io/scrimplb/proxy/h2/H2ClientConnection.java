@@ -11,9 +11,9 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
-import io.scrimplb.proxy.transport.Shedding;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -162,17 +162,25 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
         Http2Stream stream = codec().connection().stream(streamId);
         H2ClientStream known = streams().of(stream);
         if (known != null) {
+            h2().loop().memory().charge(fields.length);
             known.trailers(fields);
-        } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
+        } else if (codec().connection().remote().numActiveStreams() > maxStreams()) {
             // A client that has not read our SETTINGS yet may open many more. Netty's codec would refuse them without
             // remembering it, and would then treat their next frames as an error of the connection.
             codec().guard().useless(1, h2().loop().now());
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else {
+            h2().loop().memory().charge(Footprint.STREAM);
             H2ClientStream begun = new H2ClientStream(this, stream);
             streams().put(stream, begun);
             begun.request(fields, endsStream);
         }
+    }
+
+    private int maxStreams() {
+        return h2().loop().memory().isThrottled(context().channel())
+                ? H2Limits.THROTTLED_STREAMS
+                : H2Limits.MAX_STREAMS;
     }
 
     @Override
@@ -233,11 +241,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
         if (isOpen()) {
             updateReading(context().channel());
         }
-    }
-
-    @Override
-    boolean full() {
-        return waitingBytes > H2Limits.FAIR_BYTES && h2().full();
     }
 
     ListenerHandle listener() {
@@ -309,13 +312,32 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
     public long progressMark() {
         // Not what is held at the moment: as much may have come as has gone.
         return releasedBytes
+                + codec().connection().remote().lastStreamCreated()
                 + streams().sum(H2ClientStream::forwardedBytes)
                 - LingeringClose.pendingBytes(context().channel());
     }
 
     @Override
-    public void cutOff() {
+    public Channel clientChannel() {
+        return context().channel();
+    }
+
+    @Override
+    public long heapBytes() {
+        return super.heapBytes() + streams().sum(H2ClientStream::heapBytes);
+    }
+
+    @Override
+    public void evict() {
+        if (!isBusy()) {
+            end(Http2Error.NO_ERROR, false);
+            return;
+        }
+        h2().loop().dismiss(this);
+        streams().each(H2ClientStream::evict);
+        codec().output().flush();
         LingeringClose.reset(context().channel());
+        codec().close();
     }
 
     @Override
@@ -358,15 +380,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
                 || (!inputFull() && deadlines.slow(of, settingsReceived, nowNanos, allowed))
                 || (shutdown.isComplete() && !active)) {
             end(Http2Error.NO_ERROR, !idle);
-        }
-    }
-
-    @Override
-    public void shed(Shedding step, long nowNanos) {
-        if (isOpen()
-                && codec().connection().numActiveStreams() == 0
-                && deadlines.idleNanos(nowNanos) > Shedding.IDLE_NANOS) {
-            end(Http2Error.NO_ERROR, false);
         }
     }
 }

@@ -19,6 +19,7 @@ import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ByteRelay;
+import io.scrimplb.proxy.transport.Footprint;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -184,9 +185,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
 
     @Override
     public void responseBody(ByteBuf part, boolean last) {
-        if (!output.data(part, last)) {
-            reset(Http2Error.ENHANCE_YOUR_CALM);
-        }
+        output.data(part, last);
     }
 
     @Override
@@ -271,6 +270,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
             return;
         }
         closed = true;
+        connection.h2().loop().memory().charge(-Footprint.STREAM);
         connection.keepProgress(forwardedBytes());
         output.close();
         input.close();
@@ -330,6 +330,19 @@ final class H2ClientStream implements ClientStream, H2Stream {
 
     void tunnelEnded() {
         tunnel = null;
+    }
+
+    /** Bytes of heap that the stream takes, with its exchange. */
+    long heapBytes() {
+        return Footprint.STREAM + input.trailers().length + atEndpoint(Exchange::heapBytes, StreamTunnel::heapBytes);
+    }
+
+    /** The connection is about to close to keep the memory budget. */
+    void evict() {
+        Exchange current = exchange;
+        if (current != null) {
+            current.evict();
+        }
     }
 
     /** Bytes of memory that this stream holds beyond its waiting data: unused parts of buffers, and what is at its endpoint. */

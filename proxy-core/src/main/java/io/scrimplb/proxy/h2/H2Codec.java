@@ -6,6 +6,7 @@ import io.netty.handler.codec.http2.DefaultHttp2Connection;
 import io.netty.handler.codec.http2.DefaultHttp2ConnectionDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2ConnectionEncoder;
 import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
 import io.netty.handler.codec.http2.DefaultHttp2LocalFlowController;
 import io.netty.handler.codec.http2.DefaultHttp2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2CodecUtil;
@@ -17,12 +18,12 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameTypes;
-import io.netty.handler.codec.http2.Http2HeadersDecoder;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2PromisedRequestVerifier;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.netty.handler.codec.http2.UniformStreamByteDistributor;
+import io.scrimplb.proxy.transport.Footprint;
 import java.util.List;
 import java.util.function.LongSupplier;
 
@@ -43,6 +44,9 @@ final class H2Codec implements FrameInput.Frames {
 
         /** This side of a stream has ended. The peer's side is still open. */
         void localEnded(Http2Stream stream);
+
+        /** So many bytes of a field block are about to be decoded. The owner may close the codec. */
+        void beforeFields(int bytes);
     }
 
     /** Largest number of CONTINUATION frames under 8 KiB in one field block (CVE-2024-27316). Normal peers send few or none. */
@@ -65,7 +69,13 @@ final class H2Codec implements FrameInput.Frames {
     private final StreamLifecycle streams;
     private final LongSupplier clock;
     private final ChannelHandlerContext ctx;
+    private final DefaultHttp2HeadersDecoder fields;
+    private final Owner owner;
     private boolean inBlock;
+
+    /** Bytes of the field block that is being received. */
+    private int blockBytes;
+
     private long frames;
     private boolean closed;
 
@@ -77,13 +87,15 @@ final class H2Codec implements FrameInput.Frames {
     H2Codec(
             ChannelHandlerContext ctx,
             boolean server,
-            Http2HeadersDecoder fields,
+            DefaultHttp2HeadersDecoder fields,
             Http2FrameListener listener,
             FrameOutput output,
             LongSupplier clock,
             Owner owner)
             throws Http2Exception {
         this.ctx = ctx;
+        this.fields = fields;
+        this.owner = owner;
         this.output = output;
         this.clock = clock;
         this.guard = new AbuseGuard(clock.getAsLong());
@@ -145,9 +157,14 @@ final class H2Codec implements FrameInput.Frames {
         return input.inData();
     }
 
-    /** Bytes of memory that an incomplete frame takes. */
+    /** Bytes of buffers for an incomplete frame or field block. The buffer of a block doubles when it grows. */
     int heldBytes() {
-        return input.heldBytes();
+        return input.heldBytes() + 2 * blockBytes;
+    }
+
+    /** Bytes of heap, without the streams. */
+    long heapBytes() {
+        return Footprint.HTTP2 + HpackTableSize.of(fields);
     }
 
     /** Number of frames received. A field block that spans several frames counts as one. */
@@ -175,8 +192,12 @@ final class H2Codec implements FrameInput.Frames {
             }
             boolean block = type == Http2FrameTypes.HEADERS || type == Http2FrameTypes.CONTINUATION;
             inBlock = block && (flags & Http2Flags.END_HEADERS) == 0;
+            blockBytes = inBlock ? blockBytes + size : 0;
             if (!inBlock) {
                 frames++;
+            }
+            if (block) {
+                owner.beforeFields(size);
             }
         }
     }
@@ -210,6 +231,11 @@ final class H2Codec implements FrameInput.Frames {
     int room(Http2Stream stream) {
         return Math.min(Math.min(sending.windowSize(stream), sending.windowSize(connection.connectionStream())), (int)
                 Math.min(Integer.MAX_VALUE, ctx.channel().bytesBeforeUnwritable()));
+    }
+
+    /** Whether the peer allows more data on this stream. */
+    boolean hasWindow(Http2Stream stream) {
+        return sending.windowSize(stream) > 0;
     }
 
     /**

@@ -9,6 +9,8 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.SendBuffer;
 import io.scrimplb.proxy.transport.SweptHandler;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,9 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
     private @Nullable H2Streams<S> streams;
     private boolean dirty;
 
+    /** What was charged for the HPACK table since the last audit of the memory. */
+    private int chargedTableBytes;
+
     H2Connection(H2Resources h2) {
         this.h2 = h2;
     }
@@ -36,6 +41,7 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
      * @param server whether the peer is a client
      */
     final H2Codec start(boolean server) throws Http2Exception {
+        h2.loop().memory().charge(Footprint.HTTP2);
         ChannelHandlerContext context = context();
         FrameOutput output = new FrameOutput(context.channel(), h2.loop().sendingTo(context.channel()), this);
         H2Codec made = new H2Codec(
@@ -73,6 +79,22 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
 
     /** SETTINGS, with which every peer begins. */
     abstract void settings();
+
+    /** A few bytes can stand for a large head, and one read can bring hundreds of heads. So there has to be room before each. */
+    @Override
+    public void beforeFields(int bytes) {
+        int growth = Math.min(HpackTableSize.maxGrowth(bytes), HpackTableSize.MAX_BYTES - chargedTableBytes);
+        chargedTableBytes += growth;
+        h2.loop().memory().charge(growth);
+        h2.loop().memory().enforce();
+    }
+
+    /** An audit asks for this, and replaces all charges by it. */
+    @Override
+    public long heapBytes() {
+        chargedTableBytes = 0;
+        return Footprint.of(context().channel()) + codec().heapBytes();
+    }
 
     /** The peer has applied our SETTINGS. */
     void settingsAcknowledged() {}
@@ -176,6 +198,12 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
         context().channel().close();
     }
 
+    @Override
+    public boolean isBusy() {
+        return codec().connection().numActiveStreams() > 0
+                || !SendBuffer.isSent(context().channel());
+    }
+
     // ---- what is sent
 
     /** Schedules a flush for the end of this turn of the event loop. */
@@ -222,9 +250,6 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
     void holdInput(int bytes) {
         hold(bytes);
     }
-
-    /** Whether so much body data waits, here and on other connections, that no more may be added. */
-    abstract boolean full();
 
     /** A stream waits for {@link H2Stream#resume}. */
     void blocked() {

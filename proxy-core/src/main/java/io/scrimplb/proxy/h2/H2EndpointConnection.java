@@ -14,6 +14,7 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.OutgoingRequest;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import java.io.IOException;
 import java.time.Duration;
@@ -262,10 +263,22 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     @Override
     public void sent(int bytes) {}
 
-    /** Requests are limited on the client's side. */
+    /** A connection with streams counts as part of their exchanges. Evicting it would cut the requests of several clients. */
     @Override
-    boolean full() {
-        return false;
+    public long heapBytes() {
+        return isBusy() ? 0 : super.heapBytes();
+    }
+
+    /** Only heads can go beyond the water marks, if the endpoint reads nothing. */
+    @Override
+    public long heldBytes() {
+        return Math.max(0, LingeringClose.pendingBytes(context().channel()) - H2Limits.MAX_UNSENT_BYTES);
+    }
+
+    @Override
+    public void evict() {
+        h2().loop().dismiss(this);
+        LingeringClose.reset(context().channel());
     }
 
     EndpointState endpoint() {

@@ -196,12 +196,6 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         connection.streams().touch(this);
         if (!reading || !in.isEmpty()) {
-            if (connection.h2().full() && in.size() + size > H2Limits.FAIR_BYTES) {
-                exchange = null;
-                reset(Http2Error.ENHANCE_YOUR_CALM);
-                current.endpointLost(this);
-                return size + padding;
-            }
             in.hold(data);
             return padding;
         }

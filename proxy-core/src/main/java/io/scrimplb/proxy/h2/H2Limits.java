@@ -8,6 +8,9 @@ final class H2Limits {
     /** Streams open at the same time. RFC 9113, 6.5.2 recommends at least 100. */
     static final int MAX_STREAMS = 128;
 
+    /** The same for a client that has just used up the memory budget: as many requests as a browser sends by HTTP/1.1. */
+    static final int THROTTLED_STREAMS = 6;
+
     /**
      * What a client may send on a stream before the endpoint accepts any of it: enough for 40 Mbit/s at 50 ms. The window of a
      * fast upload grows beyond it, see {@link WideningWindow}.
@@ -20,10 +23,7 @@ final class H2Limits {
      */
     static final int CONNECTION_WINDOW_BYTES = 2 * STREAM_WINDOW_BYTES;
 
-    /**
-     * What a client's connection, or the response on one stream from an endpoint, may always hold, however little memory is
-     * left: as much as an HTTP/1.1 connection.
-     */
+    /** What a client may always send ahead, however little memory is left: as much as on an HTTP/1.1 connection. */
     static final int FAIR_BYTES = 64 * 1024;
 
     /**

@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.h2;
 
-import io.netty.util.internal.PlatformDependent;
 import io.scrimplb.proxy.exchange.ExchangeResources;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -12,8 +12,8 @@ import java.util.List;
  */
 public final class H2Resources {
     /**
-     * Body data for slow clients and slow endpoints may take this part of the JVM's direct memory, over all connections of all
-     * event loops. Streams are cheap to open, so a limit per stream would not be enough.
+     * When body data takes this part of the direct memory, uploads are slowed down. That is well within the {@link MemoryBudget}, beyond
+     * which connections are closed.
      */
     private static final int MEMORY_PART = 4;
 
@@ -40,7 +40,7 @@ public final class H2Resources {
     public H2Resources(ExchangeResources exchanges, int loops) {
         this.exchanges = exchanges;
         this.loop = exchanges.loop();
-        this.budgetBytes = PlatformDependent.maxDirectMemory() / MEMORY_PART / loops;
+        this.budgetBytes = MemoryBudget.DIRECT_BYTES / MEMORY_PART / loops;
     }
 
     ExchangeResources exchanges() {
@@ -89,7 +89,7 @@ public final class H2Resources {
                 try {
                     connection.flushTurn();
                 } catch (RuntimeException | Error e) {
-                    // A failure of one connection, even for lack of memory, must not stop the others.
+                    // A failure of one connection must not stop the others.
                     exchanges.unexpectedFailure(e);
                     connection.abort();
                 }
@@ -108,7 +108,7 @@ public final class H2Resources {
         heldBytes += bytes;
     }
 
-    /** Whether so much data waits that no more may be added. */
+    /** Whether so much data waits that uploads should pause. */
     boolean full() {
         return heldBytes > budgetBytes;
     }

@@ -61,20 +61,12 @@ final class StreamOutput {
         connection.codec().encoder().writeHeaders(ctx, stream.id(), fields, 0, last, ctx.newPromise());
     }
 
-    /**
-     * Writes data. Takes ownership of {@code part}.
-     *
-     * @return false if the data would have to wait and memory is short
-     */
-    boolean data(ByteBuf part, boolean last) {
+    /** Writes data. Takes ownership of {@code part}. */
+    void data(ByteBuf part, boolean last) {
         int size = part.readableBytes();
         if (closed() || (size == 0 && !last)) {
             part.release();
-            return true;
-        }
-        if (size > 0 && connection.full() && !isWritable()) {
-            part.release();
-            return false;
+            return;
         }
         ended = last;
         bytesOut += size + FrameInput.HEADER_BYTES;
@@ -87,7 +79,6 @@ final class StreamOutput {
         ChannelHandlerContext ctx = connection.context();
         codec.encoder().writeData(ctx, stream.id(), own, 0, last, ctx.newPromise());
         codec.sendPending();
-        return true;
     }
 
     /** Waiting data must not hold the read buffer that all connections of the loop share. Releases {@code part}. */
@@ -99,7 +90,6 @@ final class StreamOutput {
             }
             ByteBuf copy = connection.context().alloc().directBuffer(size).writeBytes(part);
             copies.add(size);
-            connection.h2().loop().waiting(size);
             return copy;
         } finally {
             part.release();
@@ -154,9 +144,13 @@ final class StreamOutput {
         return isWritable();
     }
 
-    /** A number that changes whenever waiting bytes have left. */
+    /** A number that changes whenever waiting bytes have left. Those of other streams count only while this one's window is open. */
     long pendingMark() {
-        return writtenBytes + LingeringClose.pendingMark(connection.context().channel());
+        boolean waitsForSocket = connection.codec().hasWindow(stream);
+        return writtenBytes
+                + (waitsForSocket
+                        ? LingeringClose.pendingMark(connection.context().channel())
+                        : 0);
     }
 
     /** The response is written. The client may read the rest slowly, as long as it reads something. */

@@ -11,6 +11,7 @@ import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.handler.codec.http2.Http2Error;
 import io.scrimplb.proxy.exchange.Tunnel;
 import io.scrimplb.proxy.transport.ByteRelay;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
@@ -120,6 +121,10 @@ final class StreamTunnel extends ChannelInboundHandlerAdapter {
     /** Bytes of memory that are held at the endpoint's connection. */
     long heldBytes() {
         return unsentBytes() + HeldInput.of(endpoint);
+    }
+
+    long heapBytes() {
+        return Footprint.of(endpoint) + account.keptBytes();
     }
 
     void sweep(long nowNanos) {

@@ -72,6 +72,12 @@ public final class ChunkedBody {
     private int runEnd;
     private @Nullable ByteBuf copy;
 
+    /** Bytes of heap for the trailer. Its buffer doubles when it grows. */
+    int trailerBytes() {
+        ByteArrayOutputStream begun = trailers;
+        return allowedTrailers.length + (begun == null ? 0 : 2 * begun.size());
+    }
+
     /**
      * Prepares for a body.
      *

@@ -12,6 +12,9 @@ public final class HeadBuffer {
     /** Size to which {@link #clear} shrinks the buffer. Heads are seldom longer. */
     private static final int KEPT_BYTES = 4 * 1024;
 
+    /** Room after a long piece, so that the lines that the proxy adds to a head do not make it grow again. */
+    private static final int ROOM_BYTES = 512;
+
     private byte[] bytes = new byte[1024];
     private int length;
 
@@ -80,7 +83,7 @@ public final class HeadBuffer {
 
     private void reserve(int count) {
         if (bytes.length - length < count) {
-            bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 2, length + count));
+            bytes = Arrays.copyOf(bytes, Math.max(bytes.length * 3 / 2, length + count + ROOM_BYTES));
         }
     }
 }

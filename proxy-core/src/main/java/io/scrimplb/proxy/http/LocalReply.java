@@ -35,6 +35,8 @@ public record LocalReply(
             ErrorCause.OVERLOADED,
             "the application has too many requests at the moment - please try again soon",
             5);
+    public static final LocalReply MEMORY_LIMIT =
+            new LocalReply(503, ErrorCause.MEMORY_LIMIT, "the load balancer is overloaded - please try again soon", 5);
     public static final LocalReply LISTENER_GONE =
             new LocalReply(503, ErrorCause.LISTENER_GONE, "this port is being closed - please connect again", 1);
     public static final LocalReply CONNECT_FAILED =

@@ -27,6 +27,12 @@ public final class MessageBody {
     private boolean ended;
     private byte[] trailers = TrailerFields.NONE;
 
+    /** Bytes of heap for trailers, also for that of an earlier message. */
+    public int trailerBytes() {
+        ChunkedBody decoder = chunks;
+        return trailers.length + (decoder == null ? 0 : decoder.trailerBytes());
+    }
+
     /** Prepares for a message without a body. */
     public void none() {
         kind = Kind.NONE;

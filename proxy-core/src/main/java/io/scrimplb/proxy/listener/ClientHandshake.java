@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.listener;
 
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.DecoderException;
@@ -13,6 +14,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.tls.WholeRecords;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.SweptHandler;
 import java.io.IOException;
 import javax.net.ssl.SSLException;
@@ -25,6 +27,7 @@ import org.slf4j.LoggerFactory;
  * end of the connection, or a record that cannot be decrypted.
  */
 final class ClientHandshake extends SweptHandler {
+
     private static final Logger log = LoggerFactory.getLogger(ClientHandshake.class);
 
     private final LoopResources resources;
@@ -56,7 +59,6 @@ final class ClientHandshake extends SweptHandler {
     public void handlerAdded(ChannelHandlerContext context) {
         ctx = context;
         resources.loop().enlist(this);
-        resources.handshakes().add(this);
     }
 
     @Override
@@ -105,7 +107,8 @@ final class ClientHandshake extends SweptHandler {
         context.fireChannelActive();
     }
 
-    void crowdedOut() {
+    @Override
+    public void evict() {
         end(HandshakeResult.CROWDED_OUT);
         close();
     }
@@ -114,7 +117,7 @@ final class ClientHandshake extends SweptHandler {
         if (!over) {
             over = true;
             resources.loop().dismiss(this);
-            resources.handshakes().remove(this);
+            resources.loop().memory().charge(-Footprint.HANDSHAKE);
             listener.counters().handshake(resources.loop().index(), result);
         }
     }
@@ -154,6 +157,17 @@ final class ClientHandshake extends SweptHandler {
     /** It is not known yet whether a request follows, and the handshake ends soon. */
     @Override
     public void drain() {}
+
+    @Override
+    public @Nullable Channel clientChannel() {
+        ChannelHandlerContext open = ctx;
+        return open == null ? null : open.channel();
+    }
+
+    @Override
+    public long heapBytes() {
+        return Footprint.SOCKET + Footprint.TLS + Footprint.HANDSHAKE;
+    }
 
     @Override
     public long heldBytes() {

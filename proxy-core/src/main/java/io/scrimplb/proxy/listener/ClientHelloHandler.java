@@ -19,6 +19,7 @@ import io.scrimplb.proxy.tls.ClientHelloReader;
 import io.scrimplb.proxy.tls.ServerCertificate;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.WholeRecords;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.SweptHandler;
@@ -82,6 +83,10 @@ final class ClientHelloHandler extends SweptHandler {
     @Override
     public void handlerRemoved(ChannelHandlerContext ctx) {
         loop.dismiss(this);
+        releaseGathered();
+    }
+
+    private void releaseGathered() {
         ByteBuf held = gathered;
         gathered = null;
         if (held != null) {
@@ -155,6 +160,7 @@ final class ClientHelloHandler extends SweptHandler {
             refuse(ctx, HandshakeResult.NO_CERTIFICATE, UNRECOGNIZED_NAME);
             return;
         }
+        loop.memory().charge(Footprint.TLS + Footprint.HANDSHAKE);
         WholeRecords records = new WholeRecords();
         SslHandler engine;
         try {
@@ -267,6 +273,19 @@ final class ClientHelloHandler extends SweptHandler {
                 && loop.tick() - beginNanos > resources.context().firstRequestNanos()) {
             close();
         }
+    }
+
+    @Override
+    public @Nullable Channel clientChannel() {
+        return channel;
+    }
+
+    @Override
+    public void evict() {
+        over = true;
+        count(HandshakeResult.CROWDED_OUT);
+        releaseGathered();
+        close();
     }
 
     @Override

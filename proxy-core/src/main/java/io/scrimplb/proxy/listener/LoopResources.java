@@ -12,13 +12,7 @@ import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 
 /** What all client connections of one event loop share. */
-record LoopResources(
-        EventLoops loops,
-        Loop loop,
-        ProxyContext context,
-        H1Resources h1,
-        H2Resources h2,
-        PendingHandshakes handshakes) {
+record LoopResources(EventLoops loops, Loop loop, ProxyContext context, H1Resources h1, H2Resources h2) {
     /** Must be called on the event loop. */
     static LoopResources create(EventLoops loops, Loop loop, ProxyContext context) {
         ExchangeResources exchanges = new ExchangeResources(loop, context);
@@ -27,6 +21,6 @@ record LoopResources(
         exchanges.reach(EndpointProtocol.HTTP, h1);
         exchanges.reach(EndpointProtocol.HTTPS, new TlsEndpointConnections(loops, h1, h2));
         exchanges.reach(EndpointProtocol.H2C, new H2cEndpointConnections(loops, h2));
-        return new LoopResources(loops, loop, context, h1, h2, new PendingHandshakes());
+        return new LoopResources(loops, loop, context, h1, h2);
     }
 }

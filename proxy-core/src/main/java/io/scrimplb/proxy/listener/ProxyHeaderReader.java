@@ -216,6 +216,19 @@ final class ProxyHeaderReader extends SweptHandler {
         }
     }
 
+    /** Without a wait, the session has begun and counts the connection. */
+    @Override
+    public @Nullable Channel clientChannel() {
+        ChannelHandlerContext present = ctx;
+        return present == null || wait == Wait.NOT ? null : present.channel();
+    }
+
+    @Override
+    public void evict() {
+        loop.dismiss(this);
+        abort();
+    }
+
     @Override
     public void abort() {
         ChannelHandlerContext present = ctx;

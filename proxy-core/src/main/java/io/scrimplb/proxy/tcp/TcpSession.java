@@ -22,9 +22,9 @@ import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.ProxyHeader;
-import io.scrimplb.proxy.transport.Shedding;
 import io.scrimplb.proxy.transport.SweptHandler;
 import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.ConnectRace;
@@ -39,8 +39,6 @@ import org.slf4j.LoggerFactory;
  * Forwards a client's raw TCP connection. Connects to an endpoint, tries the next one if that fails, and then leaves both channels to a
  * {@link ByteRelay}. Bytes that arrive before are kept, so that no endpoint misses any. Later changes of the routing don't affect the
  * session.
- *
- * <p>Closing a channel needs memory. If there is none, the next sweep closes what is still open.
  */
 public final class TcpSession extends SweptHandler implements ByteRelay.Events {
     private static final Logger log = LoggerFactory.getLogger(TcpSession.class);
@@ -123,6 +121,7 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
         context.begun(loop.index());
         this.client = client;
         loop.enlist(this);
+        loop.memory().charge(Footprint.EXCHANGE);
         if (to == null) {
             end(ErrorCause.NO_APPLICATIONS);
             client.close();
@@ -195,7 +194,7 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
                 connecting = ctx.newSucceededFuture();
                 try {
                     join(client, ctx.channel());
-                } catch (RuntimeException | Error e) {
+                } catch (RuntimeException e) {
                     abandon(e);
                 }
             }
@@ -215,12 +214,12 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
     private void goOn(Channel client, Upstream to) {
         try {
             connectNext(client, to, ErrorCause.CONNECT_FAILED);
-        } catch (RuntimeException | Error e) {
+        } catch (RuntimeException e) {
             abandon(e);
         }
     }
 
-    /** Ends the session after an unexpected failure, mostly a lack of memory. The next sweep closes the channels. */
+    /** Ends the session after an unexpected failure. The next sweep closes the channels. */
     private void abandon(Throwable cause) {
         end(ErrorCause.CONNECT_FAILED);
         log.debug("a session could not start: {}", String.valueOf(cause));
@@ -274,11 +273,37 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
         return (from == null || !from.isOpen()) && (to == null || !to.channel().isOpen());
     }
 
+    private void releaseEarly() {
+        early.release();
+        early = Unpooled.EMPTY_BUFFER;
+    }
+
     @Override
-    public void shed(Shedding step, long nowNanos) {
-        if (step == Shedding.ALL && nowNanos - startNanos > Shedding.HEAD_NANOS) {
-            end(ErrorCause.CONNECT_FAILED);
-        }
+    public @Nullable Channel clientChannel() {
+        return client;
+    }
+
+    @Override
+    public long heapBytes() {
+        return 2 * Footprint.SOCKET + Footprint.EXCHANGE;
+    }
+
+    @Override
+    public long keptBytes() {
+        return Footprint.EXCHANGE;
+    }
+
+    @Override
+    public boolean isBusy() {
+        return !ended;
+    }
+
+    @Override
+    public void evict() {
+        end(ErrorCause.MEMORY_LIMIT);
+        closeChannels();
+        releaseEarly();
+        loop.dismiss(this);
     }
 
     @Override
@@ -308,8 +333,7 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        early.release();
-        early = Unpooled.EMPTY_BUFFER;
+        releaseEarly();
         if (client != null) {
             end(ErrorCause.CLIENT_ABORTED);
         }
@@ -350,7 +374,7 @@ public final class TcpSession extends SweptHandler implements ByteRelay.Events {
             }
             account(cause);
         } finally {
-            // Must happen even without memory for the rest, or the session counts as active for ever.
+            // Must happen even if the rest fails, or the session counts as active for ever.
             attempt.end(connectNanos < 0 ? Outcome.ABANDONED : Outcome.ANSWERED);
             attempt.reset();
             context.ended(loop.index());

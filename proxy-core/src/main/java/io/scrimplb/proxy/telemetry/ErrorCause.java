@@ -41,6 +41,8 @@ public enum ErrorCause {
     CONNECTION_LIMIT("connection-limit"),
     /** One client has too many connections. */
     CLIENT_CONNECTIONS("client-connections"),
+    /** The memory for connections is used up, and this client held most of it. */
+    MEMORY_LIMIT("memory-limit"),
     TUNNEL_IDLE("tunnel-idle"),
     INTERNAL("internal");
 

@@ -18,7 +18,7 @@ public enum HandshakeResult {
     /** The client closed the connection during the handshake. */
     ABORTED("aborted"),
     TIMEOUT("timeout"),
-    /** There were too many handshakes, and this was one of the oldest. */
+    /** The connection was closed to keep the memory budget. */
     CROWDED_OUT("crowded-out");
 
     private final String label;

@@ -58,7 +58,7 @@ public final class WholeRecords extends ChannelInboundHandlerAdapter implements 
                 return;
             }
             ctx.fireChannelRead(begun);
-            if (!in.isReadable()) {
+            if (!in.isReadable() || ctx.isRemoved()) {
                 in.release();
                 return;
             }

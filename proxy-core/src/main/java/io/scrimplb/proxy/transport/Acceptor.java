@@ -64,15 +64,15 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
             connection.closeFuture().addListener(closed -> loop.connectionClosed());
             // Netty disables Nagle's algorithm by default.
             EventLoops.limitBuffers(connection);
+            loop.memory().watch(connection);
             connection.pipeline().addLast(connections.apply(loop));
             loop.executor().register(connection).addListener(done -> {
                 if (!done.isSuccess()) {
                     dropped(connection, done.cause());
                 }
             });
-        } catch (RuntimeException | Error e) {
-            // Also an Error: without memory the socket would stay open and nobody would serve it. It was never
-            // registered, so its close is not reported.
+        } catch (RuntimeException e) {
+            // It was never registered, so its close is not reported.
             loop.connectionClosed();
             dropped(connection, e);
         }
@@ -142,7 +142,6 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         Channel channel = ctx.channel();
         if (channel.config().isAutoRead()) {
-            // In this order: if there is no memory for the timer, accepting is not switched off.
             channel.eventLoop()
                     .schedule(() -> channel.config().setAutoRead(true), FAILURE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
             channel.config().setAutoRead(false);

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelOutboundHandler;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -31,6 +30,11 @@ public final class ByteRelay implements Swept {
 
         /** Both channels are closed, or close as soon as everything is written. Called exactly once. */
         void ended(Ending ending);
+
+        /** Bytes of heap that the receiver keeps for the relay. */
+        default long keptBytes() {
+            return 0;
+        }
     }
 
     /** Why a relay ended. */
@@ -42,7 +46,9 @@ public final class ByteRelay implements Swept {
         /** The endpoint's connection was reset. */
         ENDPOINT_RESET(ErrorCause.UPSTREAM_RESET),
         /** No data in either direction for too long. */
-        IDLE(ErrorCause.TUNNEL_IDLE);
+        IDLE(ErrorCause.TUNNEL_IDLE),
+        /** Closed to keep the memory budget. */
+        EVICTED(ErrorCause.MEMORY_LIMIT);
 
         private final @Nullable ErrorCause cause;
 
@@ -58,9 +64,6 @@ public final class ByteRelay implements Swept {
 
     /** How long a closing side may read nothing of what is still to be written. */
     private static final long FLUSH_STALL_NANOS = 60_000_000_000L;
-
-    /** A side that has nothing to write but is still open after this time is closed again: there was no memory to close it. */
-    private static final long CLOSE_AGAIN_NANOS = 1_000_000_000L;
 
     /** Longest silence after one side has ended its output. */
     private static final long HALF_CLOSED_NANOS = 300_000_000_000L;
@@ -163,12 +166,6 @@ public final class ByteRelay implements Swept {
 
     @Override
     public void sweep(long nowNanos) {
-        if (!client.isOpen() && !endpoint.isOpen()) {
-            // Its handlers report that immediately, unless there was no memory.
-            end(Ending.CLOSED);
-            loop.dismiss(this);
-            return;
-        }
         if (active) {
             active = false;
             watch.restart(nowNanos);
@@ -189,18 +186,22 @@ public final class ByteRelay implements Swept {
         if (still > FLUSH_STALL_NANOS) {
             LingeringClose.reset(client);
             LingeringClose.reset(endpoint);
-        } else if (still > CLOSE_AGAIN_NANOS) {
-            closeAgain(client);
-            closeAgain(endpoint);
         }
     }
 
     @Override
-    public void shed(Shedding step, long nowNanos) {
-        long allowed = openInputs < 2 ? Shedding.HALF_CLOSED_NANOS : Shedding.TUNNEL_NANOS;
-        if (step == Shedding.ALL && !ended() && !active && watch.still(0, nowNanos) > allowed) {
-            end(Ending.IDLE);
-        }
+    public Channel clientChannel() {
+        return client;
+    }
+
+    @Override
+    public long heapBytes() {
+        return Footprint.of(client) + Footprint.of(endpoint) + events.keptBytes();
+    }
+
+    @Override
+    public boolean isBusy() {
+        return true;
     }
 
     @Override
@@ -218,12 +219,10 @@ public final class ByteRelay implements Swept {
     }
 
     @Override
-    public void cutOff() {
-        if (ended()) {
-            abort();
-        } else {
-            end(Ending.IDLE);
-        }
+    public void evict() {
+        end(Ending.EVICTED);
+        abort();
+        loop.dismiss(this);
     }
 
     /** A session runs until one of its sides ends it. */
@@ -295,12 +294,8 @@ public final class ByteRelay implements Swept {
             return;
         }
         ending = how;
-        try {
-            close(how);
-        } finally {
-            // Also if there was no memory to close both sides. The next sweep closes them.
-            events.ended(how);
-        }
+        close(how);
+        events.ended(how);
     }
 
     private void close(Ending how) {
@@ -320,13 +315,6 @@ public final class ByteRelay implements Swept {
         }
         client.closeFuture().addListener(closed -> dismissIfClosed());
         endpoint.closeFuture().addListener(closed -> dismissIfClosed());
-    }
-
-    private static void closeAgain(Channel side) {
-        ChannelOutboundBuffer waiting = side.unsafe().outboundBuffer();
-        if (side.isOpen() && (waiting == null || waiting.isEmpty())) {
-            side.close();
-        }
     }
 
     private void dismissIfClosed() {

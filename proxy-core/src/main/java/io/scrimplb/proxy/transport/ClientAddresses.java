@@ -45,6 +45,11 @@ public record ClientAddresses(
         return network;
     }
 
+    /** The client's address for a log line. */
+    String clientText() {
+        return client == null ? "one that has gone" : client.getHostString();
+    }
+
     /** Stores the PROXY header of a channel. To be called on its event loop. */
     public static void store(Channel channel, ProxyHeader header) {
         channel.attr(HEADER).set(header);

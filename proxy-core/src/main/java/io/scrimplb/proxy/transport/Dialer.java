@@ -104,8 +104,13 @@ public final class Dialer {
      * its response before it stopped reading. Netty disables Nagle's algorithm by default.
      */
     Bootstrap sockets(Loop loop, Duration timeout) {
+        ChannelFactory<Channel> channels = () -> {
+            Channel socket = api.client();
+            loop.memory().watch(socket);
+            return socket;
+        };
         return common(loop, timeout)
-                .channel(api.client())
+                .channelFactory(channels)
                 .option(ChannelOption.AUTO_CLOSE, false)
                 .option(ChannelOption.SO_RCVBUF, EventLoops.RECEIVE_BUFFER_BYTES);
     }

@@ -31,19 +31,19 @@ public final class EventLoops implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(EventLoops.class);
 
     private final SocketApi api;
-    private final LastingLoops group;
+    private final FailFastLoops group;
     private final List<Loop> loops;
-    private final HeldMemory held;
+    private final MemoryBudget memory;
     private final Dialer dialer;
 
     EventLoops(SocketApi api, int count, KernelPipes pipes) {
         this.api = api;
-        this.group = new LastingLoops(count, new DefaultThreadFactory("scrimp-loop", true), api.ioHandlers());
+        this.group = new FailFastLoops(count, new DefaultThreadFactory("scrimp-loop", true), api.ioHandlers());
         this.dialer = new Dialer(api);
-        this.held = new HeldMemory(count);
+        this.memory = new MemoryBudget(count);
         List<Loop> made = new ArrayList<>(count);
         for (EventExecutor executor : group) {
-            Loop loop = new Loop(made.size(), (EventLoop) executor, api.readsAtOnce(), pipes, held);
+            Loop loop = new Loop(made.size(), (EventLoop) executor, api.readsAtOnce(), pipes, memory);
             executor.execute(loop::start);
             made.add(loop);
         }
@@ -97,9 +97,9 @@ public final class EventLoops implements AutoCloseable {
         return loops;
     }
 
-    /** Bytes that wait for slow clients and endpoints. */
-    public HeldMemory held() {
-        return held;
+    /** The memory that connections may hold. */
+    public MemoryBudget memory() {
+        return memory;
     }
 
     /** Makes the connections to endpoints. */

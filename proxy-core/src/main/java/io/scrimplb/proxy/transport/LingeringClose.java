@@ -168,7 +168,18 @@ public final class LingeringClose extends SweptHandler {
     }
 
     @Override
-    public void cutOff() {
+    public Channel clientChannel() {
+        return channel;
+    }
+
+    @Override
+    public boolean isBusy() {
+        return !flushed;
+    }
+
+    @Override
+    public void evict() {
+        loop.dismiss(this);
         reset(channel);
     }
 

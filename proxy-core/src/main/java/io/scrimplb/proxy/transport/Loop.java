@@ -37,31 +37,32 @@ public final class Loop {
     private final ReceiveBuffer receiving = new ReceiveBuffer();
     private final SendBuffer sending;
     private final SendBuffer encrypting;
-    private final StalledConnections stalled;
+    private final MemoryLedger memory;
     private final KernelPipes pipes;
     private Swept[] swept = new Swept[64];
     private int sweptCount;
     private long nowNanos = System.nanoTime();
     private long failureLoggedNanos = nowNanos - LOG_INTERVAL_NANOS;
-    private Shedding shedding = Shedding.NONE;
+
     private final AtomicInteger connections = new AtomicInteger();
 
     /**
      * @param readsAtOnce whether channels read during the call that asks for it
      * @param pipes shared by all loops of the proxy
-     * @param held shared by all loops of the proxy
+     * @param budget shared by all loops of the proxy
      */
-    Loop(int index, EventLoop executor, boolean readsAtOnce, KernelPipes pipes, HeldMemory held) {
+    Loop(int index, EventLoop executor, boolean readsAtOnce, KernelPipes pipes, MemoryBudget budget) {
         this.index = index;
         this.executor = executor;
         this.readsAtOnce = readsAtOnce;
         this.pipes = pipes;
-        this.stalled = new StalledConnections(this, held);
-        this.sending = new SendBuffer(true, stalled::waiting);
-        this.encrypting = new SendBuffer(false, stalled::waiting);
+        this.memory = new MemoryLedger(this, budget);
+        this.sending = new SendBuffer(true);
+        this.encrypting = new SendBuffer(false);
     }
 
     void start() {
+        memory.budget().register(memory);
         executor.scheduleWithFixedDelay(
                 () -> sweepAfterPoll(MAX_POLLS), SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -178,6 +179,7 @@ public final class Loop {
         last.sweepIndex(at);
         swept[sweptCount] = null;
         one.sweepIndex(Swept.NOT_SWEPT);
+        memory.forget(one);
     }
 
     /** Calls {@code action} for every object in the sweep. The action may remove that object. */
@@ -194,16 +196,15 @@ public final class Loop {
     void guarded(Swept one, Consumer<Swept> action) {
         try {
             action.accept(one);
-        } catch (RuntimeException | Error e) {
-            // One failure, even for lack of memory, must not end the sweep. The deadlines of other objects may free
-            // memory.
+        } catch (RuntimeException e) {
+            // The fault of one object must not end the sweep.
             unexpectedFailure(e);
         }
     }
 
-    /** Bytes for a slow peer have to wait in memory. */
-    public void waiting(int bytes) {
-        stalled.waiting(bytes);
+    /** Keeps this loop's connections within the memory budget. */
+    public MemoryLedger memory() {
+        return memory;
     }
 
     /**
@@ -227,16 +228,6 @@ public final class Loop {
         }
     }
 
-    /** Sets what the sweeps close from now on to save memory. */
-    public void shed(Shedding step) {
-        shedding = step;
-    }
-
-    /** What each sweep does during {@link #shed}, as if it were that time. On this loop's thread. */
-    public void shedAt(Shedding step, long nowNanos) {
-        forEachSwept(one -> one.shed(step, nowNanos));
-    }
-
     /**
      * After a pause of this thread, the sweep is overdue, and answers that came in time still wait in the kernel. The sweep would blame their
      * senders. Netty polls the sockets once before it runs a task that is scheduled now.
@@ -256,9 +247,8 @@ public final class Loop {
                     },
                     0,
                     TimeUnit.NANOSECONDS);
-        } catch (OutOfMemoryError e) {
-            // The sweep may free memory.
-            sweep();
+        } catch (Error e) {
+            FailFastLoops.escalate(e);
         }
     }
 
@@ -266,14 +256,9 @@ public final class Loop {
         try {
             long now = tick();
             forEachSwept(one -> one.sweep(now));
-            stalled.check(now);
-            Shedding step = shedding;
-            if (step != Shedding.NONE) {
-                shedAt(step, now);
-            }
-        } catch (OutOfMemoryError e) {
-            // An exception would end the schedule in Netty, and no deadline would be kept any more.
-            nowNanos = System.nanoTime();
+            memory.audit(now);
+        } catch (Error e) {
+            FailFastLoops.escalate(e);
         }
     }
 }

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.transport;
 
-import io.netty.channel.DefaultSelectStrategyFactory;
 import io.netty.channel.IoEvent;
 import io.netty.channel.IoHandle;
 import io.netty.channel.IoHandler;
@@ -35,32 +34,28 @@ final class PatchedEpoll implements IoHandler {
     private static final Logger log = LoggerFactory.getLogger(PatchedEpoll.class);
 
     /**
-     * With little memory, so few events are handled before the loop's tasks run. One of these tasks frees memory if many slow
-     * clients have asked for something at once.
+     * After so many new channels, further events wait for the next turn. A closed channel keeps its memory until the loop's tasks have
+     * run, and one read of HTTP/2 can open and close hundreds.
      */
-    private static final int FEW_EVENTS = 32;
-
-    /** Netty's default. */
-    private static final int ANY_EVENTS = 0;
+    private static final int MAX_NEW_CHANNELS = 256;
 
     private final IoHandler epoll;
 
-    /**
-     * New channels that have to be in the epoll set at the next wait. A linked list, because a channel that is not added for lack of memory
-     * would hang for ever.
-     */
+    /** New channels that have to be in the epoll set at the next wait, as a linked list. */
     private @Nullable Registration waiting;
 
     /** Incremented before and after each wait for events. */
     private long phase;
+
+    /** Channels that were registered in this turn. */
+    private int newChannels;
 
     private PatchedEpoll(IoHandler epoll) {
         this.epoll = epoll;
     }
 
     static IoHandlerFactory factory() {
-        IoHandlerFactory epoll = EpollIoHandler.newFactory(
-                ReceiveBuffer.isSmall() ? FEW_EVENTS : ANY_EVENTS, DefaultSelectStrategyFactory.INSTANCE);
+        IoHandlerFactory epoll = EpollIoHandler.newFactory();
         return executor -> new PatchedEpoll(epoll.newHandler(executor));
     }
 
@@ -71,6 +66,7 @@ final class PatchedEpoll implements IoHandler {
             next.following = null;
             next.join();
         }
+        newChannels = 0;
         phase++;
         try {
             return epoll.run(context);
@@ -83,6 +79,7 @@ final class PatchedEpoll implements IoHandler {
     public IoRegistration register(IoHandle handle) throws Exception {
         Registration registration = new Registration((EpollIoHandle) handle);
         registration.renew();
+        newChannels++;
         return registration;
     }
 
@@ -192,7 +189,7 @@ final class PatchedEpoll implements IoHandler {
 
         @Override
         public void handle(IoRegistration registration, IoEvent event) {
-            if (bornIn != phase) {
+            if (bornIn != phase && newChannels < MAX_NEW_CHANNELS) {
                 channel.handle(this, event);
             }
         }

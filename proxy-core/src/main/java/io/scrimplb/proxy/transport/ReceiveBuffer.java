@@ -4,7 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
-import io.netty.util.internal.PlatformDependent;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +23,7 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     private static final int SLOW_READERS = 1024;
 
     /** Size of a read. Smaller if there is little direct memory, since a slow reader may hold what does not fit its socket. */
-    static final int BYTES = size(PlatformDependent.maxDirectMemory());
+    static final int BYTES = size(MemoryBudget.DIRECT_BYTES);
 
     private final ByteBufAllocator memory;
     private @Nullable ByteBuf buffer;
@@ -40,11 +39,6 @@ final class ReceiveBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     /** @param memory direct memory of the process, bytes */
     static int size(long memory) {
         return (int) Math.max(LEAST_BYTES, Math.min(MOST_BYTES, memory / SLOW_READERS));
-    }
-
-    /** Whether there is so little direct memory that reads are smaller. */
-    static boolean isSmall() {
-        return BYTES < MOST_BYTES;
     }
 
     @Override

@@ -109,7 +109,6 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
                 return;
             }
         }
-        loop.waiting(bytes.readableBytes());
         peer.write(loop.unshared(bytes), peer.voidPromise());
         unflushed = true;
         if (!peer.isWritable()) {
@@ -192,7 +191,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     private void endPeerOutput() {
         try {
             LingeringClose.endOutput(peer);
-        } catch (RuntimeException | Error e) {
+        } catch (RuntimeException e) {
             // Nobody sees what a listener throws, and the other side would wait for ever.
             relay.peerFailed(this);
         }

@@ -6,7 +6,6 @@ import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.epoll.EpollSocketChannel;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,17 +26,13 @@ public final class SendBuffer {
     private static final int COPIED_BYTES = 16 * 1024;
 
     private final boolean direct;
-    private final IntConsumer waiting;
+
     private ByteBuf buffer = Unpooled.EMPTY_BUFFER;
     private @Nullable Channel owner;
 
-    /**
-     * @param direct whether bytes may bypass the channels' pipelines; false for channels with TLS
-     * @param waiting receives the number of bytes that a socket has not accepted
-     */
-    SendBuffer(boolean direct, IntConsumer waiting) {
+    /** @param direct whether bytes may bypass the channels' pipelines; false for channels with TLS */
+    SendBuffer(boolean direct) {
         this.direct = direct;
-        this.waiting = waiting;
     }
 
     /** Adds a copy of some bytes. */
@@ -168,7 +163,7 @@ public final class SendBuffer {
     private void encrypt(Channel to, ByteBuf behind) {
         ByteBuf held = buffer;
         buffer = Unpooled.EMPTY_BUFFER;
-        int length = held.readableBytes() + behind.readableBytes();
+
         try {
             if (pendingBytes(to) < 0) {
                 behind.release();
@@ -182,9 +177,7 @@ public final class SendBuffer {
                 to.write(behind, to.voidPromise());
             }
             to.flush();
-            if (pendingBytes(to) > 0) {
-                waiting.accept(length);
-            }
+
         } finally {
             if (held.refCnt() == 1 && buffer.capacity() == 0) {
                 buffer = held.clear();
@@ -194,8 +187,7 @@ public final class SendBuffer {
         }
     }
 
-    private void write(Channel to, ByteBuf bytes) {
-        waiting.accept(bytes.readableBytes());
+    private static void write(Channel to, ByteBuf bytes) {
         to.write(bytes, to.voidPromise());
     }
 

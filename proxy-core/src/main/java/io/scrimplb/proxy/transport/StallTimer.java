@@ -23,14 +23,4 @@ public final class StallTimer {
         }
         return nowNanos - sinceNanos;
     }
-
-    /**
-     * Like {@link #still}, for a number that rises with progress and may also fall, such as {@link Swept#progressMark}.
-     *
-     * @return nanoseconds since the last rise
-     */
-    long sinceRise(long seen, long nowNanos) {
-        mark = Math.min(mark, seen);
-        return still(seen, nowNanos);
-    }
 }

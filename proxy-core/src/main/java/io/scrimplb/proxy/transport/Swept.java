@@ -4,7 +4,7 @@ package io.scrimplb.proxy.transport;
  * An object on an event loop that checks its own deadlines when the loop calls it, a few times a second. That costs less than a
  * timer for each request, and a proxy's timeouts need not be more precise. Handlers extend {@link SweptHandler}.
  */
-public interface Swept {
+public interface Swept extends MemoryHolder {
     /** Value of {@link #sweepIndex()} while the object is not in the sweep; also the initial value. */
     int NOT_SWEPT = -1;
 
@@ -17,29 +17,8 @@ public interface Swept {
      */
     void drain();
 
-    /**
-     * The heap is full: close if {@code step} includes this object. Called at every sweep meanwhile. May remove the object from
-     * the sweep.
-     *
-     * @param step never {@link Shedding#NONE}
-     */
-    default void shed(Shedding step, long nowNanos) {}
-
-    /**
-     * Bytes of memory that are taken by what waits for the client or the endpoint, in both directions. A buffer counts as a
-     * whole: a peer can choose how little of it is used.
-     */
-    default long heldBytes() {
-        return 0;
-    }
-
-    /** A number that rises when some of {@link #heldBytes} were sent. It may fall when more has to wait; that is no progress. */
-    default long progressMark() {
-        return 0;
-    }
-
-    /** Too many bytes wait, and here nothing has moved for the longest time. Close and free the memory. */
-    default void cutOff() {
+    @Override
+    default void evict() {
         abort();
     }
 

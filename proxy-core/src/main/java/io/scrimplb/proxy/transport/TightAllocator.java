@@ -8,12 +8,12 @@ import io.netty.util.internal.PlatformDependent;
 
 /**
  * Allocates the buffers of connections with the size that is asked for. Netty's pools round a buffer up, to nearly twice its
- * size, and keep memory for each size. Pieces for slow clients would use up all direct memory before {@link HeldMemory} counts
+ * size, and keep memory for each size. Pieces for slow clients would use up all direct memory before {@link MemoryLedger} counts
  * enough to close a connection. So the pools are used only for small buffers, and only while most memory is free. Thread-safe.
  */
 public final class TightAllocator extends AbstractByteBufAllocator {
     /** The pools stop growing at a quarter of the direct memory, so that five eighths stay free for waiting bytes. */
-    public static final ByteBufAllocator INSTANCE = new TightAllocator(PlatformDependent.maxDirectMemory() / 4);
+    public static final ByteBufAllocator INSTANCE = new TightAllocator(MemoryBudget.DIRECT_BYTES / 4);
 
     /** Largest pooled buffer. Without any pools, small requests over TLS take more processor time. */
     private static final int POOLED_BYTES = 1024;
@@ -24,6 +24,11 @@ public final class TightAllocator extends AbstractByteBufAllocator {
     TightAllocator(long pooledBelow) {
         super(true);
         this.pooledBelow = pooledBelow;
+    }
+
+    /** Bytes of all direct buffers of this process that are in use and belong to no pool. */
+    static long unpooledBytes() {
+        return UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
     }
 
     /** Whether bytes fill three quarters of their buffer. Then they may wait in it: a copy would save too little. */

@@ -32,13 +32,10 @@ final class Backlog implements Swept {
         unread.take(others);
     }
 
-    /** Call it when the handlers have read what they want of so many new bytes. */
-    void keepRest(int newBytes) {
-        if (!unread.isEmpty()) {
-            if (sweepIndex == NOT_SWEPT) {
-                loop.enlist(this);
-            }
-            loop.waiting(weight * newBytes);
+    /** Call it when the handlers have read what they want. */
+    void keepRest() {
+        if (!unread.isEmpty() && sweepIndex == NOT_SWEPT) {
+            loop.enlist(this);
         }
     }
 
@@ -79,8 +76,8 @@ final class Backlog implements Swept {
     }
 
     @Override
-    public void cutOff() {
-        cut.run();
+    public boolean isBusy() {
+        return true;
     }
 
     /** The stream ends with the request or session that it belongs to. */
@@ -89,7 +86,7 @@ final class Backlog implements Swept {
 
     @Override
     public void abort() {
-        cutOff();
+        cut.run();
     }
 
     @Override

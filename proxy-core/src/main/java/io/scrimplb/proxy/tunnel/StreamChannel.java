@@ -14,6 +14,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryLedger;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -40,6 +41,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
     private final Options options = new Options();
     private final BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener;
     private final Backlog unread;
+    private final MemoryLedger memory;
     private volatile boolean open = true;
     private volatile boolean connected;
     private @Nullable TunnelStream stream;
@@ -67,6 +69,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
     StreamChannel(Loop loop, int unreadWeight, BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener) {
         super(null);
         this.opener = opener;
+        this.memory = loop.memory();
         this.unread = new Backlog(loop, unreadWeight, this::cutOff);
     }
 
@@ -82,6 +85,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
             if (!wanted) {
                 closeNow();
             }
+            // The request waits in a buffer now, until the tunnel takes it.
+            memory.enforce();
         }
     }
 
@@ -90,7 +95,6 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
             bytes.release();
             return;
         }
-        int count = bytes.bytes();
         try {
             unread.take(bytes);
         } catch (OutOfMemoryError e) {
@@ -99,7 +103,8 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
             cutOff();
         }
         deliver();
-        unread.keepRest(count);
+        unread.keepRest();
+        memory.enforce();
     }
 
     void inputEnded() {

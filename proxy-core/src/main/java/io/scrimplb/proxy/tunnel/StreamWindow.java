@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.tunnel;
 
-import io.netty.util.internal.PlatformDependent;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -24,7 +24,7 @@ final class StreamWindow {
         private long leftBytes;
 
         Budget() {
-            this(PlatformDependent.maxDirectMemory() / PART_OF_MEMORY);
+            this(MemoryBudget.DIRECT_BYTES / PART_OF_MEMORY);
         }
 
         Budget(long bytes) {

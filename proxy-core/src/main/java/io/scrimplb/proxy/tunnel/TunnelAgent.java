@@ -2,7 +2,9 @@ package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.Swept;
 import java.net.InetSocketAddress;
@@ -30,8 +32,8 @@ public final class TunnelAgent implements AutoCloseable {
      */
     public record Outage(String reason, Instant since) {}
 
-    /** Heap for one stream with its socket, and as much again for the rest of the process. */
-    private static final long STREAM_HEAP_BYTES = 8 * 1024;
+    /** Heap for one stream with its socket. At its limit the agent refuses a stream, so that the memory budget need not cut one. */
+    private static final long STREAM_HEAP_BYTES = 2 * Footprint.SOCKET;
 
     private final long maxStreams;
     private final EventLoops loops = EventLoops.single(SocketApi.NIO);
@@ -53,7 +55,10 @@ public final class TunnelAgent implements AutoCloseable {
      *     that a tunnel can reach. Must not block
      */
     public TunnelAgent(Consumer<Channel> handshake, IntFunction<List<InetSocketAddress>> applications) {
-        this(handshake, applications, Runtime.getRuntime().maxMemory() / STREAM_HEAP_BYTES);
+        this(
+                handshake,
+                applications,
+                MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / STREAM_HEAP_BYTES);
     }
 
     /** @param maxStreams over all tunnels */

@@ -2,7 +2,6 @@ package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.Shedding;
 import io.scrimplb.proxy.transport.Swept;
 import java.util.ArrayDeque;
 import java.util.IdentityHashMap;
@@ -37,6 +36,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         boolean usable();
 
         void close();
+
+        /** Bytes of heap that it takes. */
+        int heapBytes();
 
         /** Since when it has been idle, as {@link System#nanoTime()}. Stored for the pool. */
         long idleSinceNanos();
@@ -110,8 +112,14 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     }
 
     @Override
-    public void shed(Shedding step, long nowNanos) {
-        pools.values().forEach(pool -> closeOld(pool, nowNanos, Shedding.IDLE_NANOS));
+    public long heapBytes() {
+        long bytes = 0;
+        for (ArrayDeque<C> pool : pools.values()) {
+            if (!pool.isEmpty()) {
+                bytes += (long) pool.size() * pool.element().heapBytes();
+            }
+        }
+        return bytes;
     }
 
     /** Does nothing: idle connections don't delay the end. */

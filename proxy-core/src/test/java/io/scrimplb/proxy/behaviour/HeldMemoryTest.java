@@ -11,6 +11,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -38,14 +39,14 @@ class HeldMemoryTest {
 
     private void awaitHeld(long atLeast) {
         await().atMost(SOON)
-                .untilAsserted(
-                        () -> assertThat(proxy.server().heldMemory().bytes()).isGreaterThanOrEqualTo(atLeast));
+                .untilAsserted(() ->
+                        assertThat(proxy.server().memory().used(Area.BUFFERS)).isGreaterThanOrEqualTo(atLeast));
     }
 
     private void awaitNothingHeld() {
         await().atMost(SOON)
-                .untilAsserted(
-                        () -> assertThat(proxy.server().heldMemory().bytes()).isZero());
+                .untilAsserted(() ->
+                        assertThat(proxy.server().memory().used(Area.BUFFERS)).isZero());
     }
 
     @Test
@@ -96,7 +97,7 @@ class HeldMemoryTest {
         client.raw(Arrays.copyOfRange(header, firstBytes, header.length));
 
         awaitHeld(0x4000);
-        assertThat(proxy.server().heldMemory().bytes()).isLessThan(0x5000);
+        assertThat(proxy.server().memory().used(Area.BUFFERS)).isLessThan(0x5000);
         client.close();
         awaitNothingHeld();
     }
@@ -145,7 +146,7 @@ class HeldMemoryTest {
         await().atMost(Duration.ofNanos(LingeringClose.SENDING_NANOS).minusMillis(500))
                 .until(() -> {
                     unencrypted.sendAsFarAsTaken(new byte[1]);
-                    return proxy.server().heldMemory().bytes() == 0;
+                    return proxy.server().memory().used(Area.BUFFERS) == 0;
                 });
     }
 
@@ -160,6 +161,6 @@ class HeldMemoryTest {
         client.send("\r\n\r\nG");
 
         await().atMost(SOON).until(() -> endpoint.requests() == 1);
-        awaitHeld(2L * PIECE_BYTES);
+        awaitHeld(PIECE_BYTES * 5L / 4);
     }
 }

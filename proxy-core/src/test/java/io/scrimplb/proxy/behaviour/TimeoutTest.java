@@ -3,6 +3,9 @@ package io.scrimplb.proxy.behaviour;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.proxy.partners.H2Frame;
+import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
@@ -63,6 +66,26 @@ class TimeoutTest {
             assertThat(closed).isTrue();
         });
         assertThat(endpoint.bytesReceived()).isZero();
+    }
+
+    @Test
+    void aClientWithAClosedWindowTimesOutWhateverItSends() throws Exception {
+        HttpEndpoint early = proxy.with(HttpEndpoint.start(exchange -> {
+            exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npart");
+            exchange.body();
+        }));
+        startWarm(SpecBuilder.webTo(early.address()).clientIdle(SHORT));
+        H2Client client = proxy.with(H2Client.connect(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 0))
+                .keepingWindows();
+        int stream = client.begin("PUT", "a.test", "/");
+        client.next(H2Frame.HEADERS, stream);
+
+        await().atMost(SOON).pollInterval(Duration.ofMillis(50)).until(() -> {
+            client.sendAsFarAsTaken(H2Frame.data(stream, false, "x"));
+            return proxy.server().activeExchanges() == 0;
+        });
+
+        assertThat(client.next(H2Frame.RST_STREAM, stream).errorCode()).isEqualTo(H2Frame.CANCEL);
     }
 
     @Test

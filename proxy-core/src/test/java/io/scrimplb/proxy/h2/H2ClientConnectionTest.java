@@ -78,7 +78,7 @@ final class H2ClientConnectionTest {
     void aClientForWhichResponsesWaitIsStillRead() {
         connection.hold(MORE_THAN_FAIR);
 
-        assertThat(connection.full()).isTrue();
+        assertThat(connection.h2().full()).isTrue();
         assertThat(isRead()).isTrue();
     }
 

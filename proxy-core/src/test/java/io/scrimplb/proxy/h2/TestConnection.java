@@ -39,11 +39,6 @@ class TestConnection extends H2Connection<H2Stream> {
     void streamClosed() {}
 
     @Override
-    boolean full() {
-        return false;
-    }
-
-    @Override
     public void sent(int bytes) {}
 
     @Override

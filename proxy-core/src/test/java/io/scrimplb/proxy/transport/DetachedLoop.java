@@ -7,7 +7,11 @@ public final class DetachedLoop {
     private DetachedLoop() {}
 
     public static Loop make() {
-        return new Loop(0, new DefaultEventLoop(thread -> {}), true, new KernelPipes(0), new HeldMemory(1));
+        return make(new MemoryBudget(1));
+    }
+
+    static Loop make(MemoryBudget budget) {
+        return new Loop(0, new DefaultEventLoop(thread -> {}), true, new KernelPipes(0), budget);
     }
 
     /** Releases the loop's buffers. */

@@ -24,7 +24,7 @@ final class LoopSweepTest {
         public void sweep(long nowNanos) {
             sweeps.incrementAndGet();
             if (failing) {
-                throw new OutOfMemoryError("as if");
+                throw new IllegalStateException("as if");
             }
         }
 

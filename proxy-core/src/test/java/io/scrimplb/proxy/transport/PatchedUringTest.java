@@ -34,7 +34,7 @@ final class PatchedUringTest {
         assumeTrue(SocketApi.IO_URING.missing() == null, "no io_uring on this machine");
 
         for (int round = 0; round < ROUNDS; round++) {
-            LastingLoops loops = new LastingLoops(
+            FailFastLoops loops = new FailFastLoops(
                     LOOPS, new DefaultThreadFactory("uring", true), loop -> new PatchedUring(this::watched, loop));
             for (int i = 0; i < LOOPS; i++) {
                 new ServerBootstrap()
@@ -58,7 +58,7 @@ final class PatchedUringTest {
         assumeTrue(SocketApi.IO_URING.missing() == null, "no io_uring on this machine");
         Queue<IoHandler> made = new ConcurrentLinkedQueue<>();
 
-        LastingLoops loops = new LastingLoops(1, new DefaultThreadFactory("uring", true), loop -> {
+        FailFastLoops loops = new FailFastLoops(1, new DefaultThreadFactory("uring", true), loop -> {
             made.add(SocketApi.IO_URING.ioHandlers().newHandler(loop));
             return made.element();
         });

@@ -24,9 +24,9 @@ import org.junit.jupiter.api.Test;
 class SendBufferTest {
     private static final WriteBufferWaterMark ONE_BYTE = new WriteBufferWaterMark(1, 2);
 
-    private final SendBuffer sending = new SendBuffer(true, bytes -> {});
+    private final SendBuffer sending = new SendBuffer(true);
 
-    private final SendBuffer encrypting = new SendBuffer(false, bytes -> {});
+    private final SendBuffer encrypting = new SendBuffer(false);
     private final Consumer consumer = new Consumer();
     private final EmbeddedChannel consuming = new EmbeddedChannel(consumer);
 

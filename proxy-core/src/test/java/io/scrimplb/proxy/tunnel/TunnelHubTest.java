@@ -13,6 +13,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.Swept;
 import java.io.IOException;
@@ -150,12 +151,12 @@ final class TunnelHubTest {
             accepted.setSoTimeout((int) PATIENCE.toMillis());
 
             accepted.getOutputStream().write(new byte[20_000]);
-            await().atMost(PATIENCE).until(() -> loops.held().bytes() == TunnelHub.UNREAD_WEIGHT * 20_000);
-            loop.executor().execute(() -> loop.forEachSwept(Swept::cutOff));
+            await().atMost(PATIENCE).until(() -> loops.memory().used(Area.BUFFERS) == TunnelHub.UNREAD_WEIGHT * 20_000);
+            loop.executor().execute(() -> loop.forEachSwept(Swept::evict));
 
             assertThat(failure.get()).hasMessageContaining("too many bytes");
             assertThatThrownBy(() -> accepted.getInputStream().read()).isInstanceOf(SocketException.class);
-            await().atMost(PATIENCE).until(() -> loops.held().bytes() == 0);
+            await().atMost(PATIENCE).until(() -> loops.memory().used(Area.BUFFERS) == 0);
         }
     }
 }

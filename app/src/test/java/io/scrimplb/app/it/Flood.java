@@ -1,0 +1,89 @@
+package io.scrimplb.app.it;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+
+/** What a stranger sends on each of many connections to make a load balancer hold memory. Texts stand for their bytes. */
+enum Flood {
+    /** Each head names one HPACK entry of 4 KB seven times, and no body follows. */
+    COMPRESSED_HEADS(Port.HTTP, 30, Frames.compressedHeads()),
+    COMPRESSED_HEADS_BY_TLS(Port.HTTPS, 30, Frames.compressedHeads()),
+    OPEN_STREAMS(Port.HTTP, 100, Frames.streams(id -> Frames.put(id, ""))),
+    RESET_STREAMS(Port.HTTP, 60, Frames.streams(id -> Frames.put(id, "") + Frames.reset(id))),
+    TINY_TABLE_ENTRIES(Port.HTTP, 2_000, Frames.PREFACE + Frames.put(1, "@\1a\1b".repeat(120))),
+    UNFINISHED_FIELD_BLOCKS(Port.HTTP, 500, Frames.unfinishedBlock()),
+    UNFINISHED_HEADS(Port.HTTP, 3_000, "GET / HTTP/1.1\r\nHost: a\r\nLong: " + "x".repeat(30_000)),
+    LONG_HEADS(Port.HTTP, 1_000, "PUT /" + "x".repeat(30_000) + " HTTP/1.1\r\nHost: a\r\nContent-Length: 9\r\n\r\n"),
+    SILENT_CONNECTIONS(Port.HTTP, 14_000, ""),
+    SILENT_SESSIONS(Port.TCP, 8_000, "");
+
+    enum Port {
+        HTTP,
+        HTTPS,
+        TCP
+    }
+
+    final Port port;
+
+    /** So many are open at a time. They need more than the budget of a load balancer with 128 MB. */
+    final int connections;
+
+    private final String text;
+
+    Flood(Port port, int connections, String text) {
+        this.port = port;
+        this.connections = connections;
+        this.text = text;
+    }
+
+    byte[] bytes() {
+        return text.getBytes(ISO_8859_1);
+    }
+
+    /** HTTP/2 by hand (RFC 9113, RFC 7541). */
+    private static final class Frames {
+        private static final int HEADERS = 1;
+        private static final int RST_STREAM = 3;
+        private static final int SETTINGS = 4;
+        private static final int CONTINUATION = 9;
+        private static final int END_HEADERS = 4;
+        private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, "");
+
+        static String compressedHeads() {
+            String entry = "@\1x\177\241\36" + "v".repeat(4_000);
+            String index = "\276";
+            return streams(id -> put(id, (id == 1 ? entry : index) + index.repeat(6)));
+        }
+
+        static String unfinishedBlock() {
+            String part = "x".repeat(16_000);
+            return PREFACE
+                    + frame(HEADERS, 0, 1, part)
+                    + frame(CONTINUATION, 0, 1, part).repeat(3);
+        }
+
+        static String streams(IntFunction<String> frames) {
+            return IntStream.range(0, 128)
+                    .map(i -> 2 * i + 1)
+                    .mapToObj(frames)
+                    .collect(Collectors.joining("", PREFACE, ""));
+        }
+
+        /** PUT https://a/ with further fields. */
+        static String put(int stream, String fields) {
+            return frame(HEADERS, END_HEADERS, stream, "\2\3PUT\207\204\1\1a" + fields);
+        }
+
+        static String reset(int stream) {
+            return frame(RST_STREAM, 0, stream, "\0\0\0\10");
+        }
+
+        private static String frame(int type, int flags, int stream, String payload) {
+            int[] header = {0, payload.length() >> 8, payload.length() & 0xff, type, flags, 0, 0, 0, stream};
+            return new String(header, 0, header.length) + payload;
+        }
+    }
+}

@@ -1,0 +1,164 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import java.net.Inet6Address;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.PriorityQueue;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Chooses the connections of an event loop that are closed when memory is short. The client that holds most loses one, again and again
+ * ("longest queue drop", Suter et al. 1998). Times are {@link System#nanoTime()}; not thread-safe.
+ *
+ * <p>An attacker with many addresses holds little with each. So unless one client dominates, stale connections of all clients go first.
+ * Among a client's connections the stale ones go first too, then those with the largest product of bytes and time without progress.
+ */
+final class EvictionOrder {
+    /** A client dominates if it has more than this part of what is held. */
+    private static final int DOMINANT_PART = 4;
+
+    /** After this time without progress, buffers are stale, and so is a connection without a request. */
+    private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** Bits of an IPv6 network of 64 bits that a site with a prefix of 48 bits can choose (RFC 6177). */
+    private static final long SUBNET_BITS = 0xffff;
+
+    /** Stands for the client of all holders that have none. */
+    private static final long NOBODY = -1;
+
+    private static final Comparator<Entry> CONNECTIONS = Comparator.<Entry, Boolean>comparing(entry -> entry.stale)
+            .thenComparingDouble(entry -> entry.byteMillis)
+            .reversed();
+
+    /** @param dominant whether its client dominates */
+    record Victim(Swept holder, boolean dominant) {}
+
+    private Map<Swept, Entry> entries = new IdentityHashMap<>();
+
+    /** Notes whether a holder has made progress. Only observed holders can be chosen. */
+    void observe(Swept holder, long nowNanos) {
+        Entry entry = entries.get(holder);
+        if (entry == null) {
+            entry = new Entry(holder, nowNanos);
+            entries.put(holder, entry);
+        }
+        entry.observe(nowNanos);
+    }
+
+    void forget(Swept holder) {
+        if (!entries.isEmpty()) {
+            entries.remove(holder);
+        }
+    }
+
+    /** Forgets all holders, and frees the memory of their entries. */
+    void clear() {
+        if (!entries.isEmpty()) {
+            entries = new IdentityHashMap<>();
+        }
+    }
+
+    /** Returns holders that together hold at least so many bytes, or all that hold any. */
+    List<Victim> choose(Area area, long bytes, long nowNanos) {
+        Map<Long, Client> clients = new HashMap<>();
+        long all = 0;
+        for (Entry entry : entries.values()) {
+            entry.weigh(area, nowNanos);
+            if (entry.bytes > 0) {
+                Client client = clients.computeIfAbsent(entry.client, key -> new Client());
+                client.connections.add(entry);
+                client.bytes += entry.bytes;
+                all += entry.bytes;
+            }
+        }
+        long dominantBytes = all / DOMINANT_PART;
+        PriorityQueue<Client> next =
+                new PriorityQueue<>(Comparator.<Client, Boolean>comparing(client -> client.bytes > dominantBytes)
+                        .thenComparing(client -> client.connections.element().stale)
+                        .thenComparingLong(client -> client.bytes)
+                        .reversed());
+        next.addAll(clients.values());
+        List<Victim> victims = new ArrayList<>();
+        for (long left = bytes; left > 0 && !next.isEmpty(); ) {
+            Client client = next.remove();
+            Entry entry = client.connections.remove();
+            victims.add(new Victim(entry.holder, client.bytes > dominantBytes));
+            left -= entry.bytes;
+            client.bytes -= entry.bytes;
+            if (!client.connections.isEmpty()) {
+                next.add(client);
+            }
+        }
+        return victims;
+    }
+
+    /** Identifies a client: an IPv4 address, or an IPv6 network of 48 bits. */
+    static long clientOf(@Nullable Channel channel) {
+        InetSocketAddress client =
+                channel == null ? null : ClientAddresses.of(channel).client();
+        if (client == null || client.isUnresolved()) {
+            return NOBODY;
+        }
+        long network = ClientAddresses.network(client.getAddress());
+        return client.getAddress() instanceof Inet6Address ? network & ~SUBNET_BITS : network;
+    }
+
+    private static final class Client {
+        final PriorityQueue<Entry> connections = new PriorityQueue<>(1, CONNECTIONS);
+        long bytes;
+    }
+
+    /** A holder, its progress, and its weight in the current choice. */
+    private static final class Entry {
+        final Swept holder;
+        final long client;
+        long mark;
+        long progressNanos;
+
+        /** When it last held no buffers. A connection that was quiet for an hour has not stalled for an hour. */
+        long emptyNanos;
+
+        long bytes;
+        double byteMillis;
+        boolean stale;
+
+        Entry(Swept holder, long nowNanos) {
+            this.holder = holder;
+            this.client = clientOf(holder.clientChannel());
+            this.progressNanos = nowNanos;
+            this.emptyNanos = nowNanos;
+        }
+
+        void observe(long nowNanos) {
+            long seen = holder.progressMark();
+            if (seen > mark) {
+                progressNanos = nowNanos;
+            }
+            mark = seen;
+            if (holder.heldBytes() == 0) {
+                emptyNanos = nowNanos;
+            }
+        }
+
+        void weigh(Area area, long nowNanos) {
+            long stillNanos = nowNanos - progressNanos;
+            if (area == Area.HEAP) {
+                bytes = holder.heapBytes();
+                stale = stillNanos >= STALE_NANOS && !holder.isBusy();
+            } else {
+                bytes = holder.heldBytes();
+                stillNanos = Math.min(stillNanos, nowNanos - emptyNanos);
+                stale = stillNanos >= STALE_NANOS;
+            }
+            byteMillis = (double) bytes * (TimeUnit.NANOSECONDS.toMillis(stillNanos) + 1);
+        }
+    }
+}

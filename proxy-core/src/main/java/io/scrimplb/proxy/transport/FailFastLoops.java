@@ -1,0 +1,56 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.IoEventLoop;
+import io.netty.channel.IoHandlerFactory;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.SingleThreadIoEventLoop;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadFactory;
+
+/**
+ * Event loops that do not die silently. Netty only logs the {@link Error} that ends a loop, and all its connections hang. These loops pass
+ * it to the thread's handler of uncaught exceptions, which can end the process.
+ */
+public final class FailFastLoops extends MultiThreadIoEventLoopGroup {
+    public FailFastLoops(int count, ThreadFactory threads, IoHandlerFactory io) {
+        super(count, threads, io);
+    }
+
+    /** Reports an error that Netty would swallow. */
+    static void escalate(Error cause) {
+        Thread thread = Thread.currentThread();
+        thread.getUncaughtExceptionHandler().uncaughtException(thread, cause);
+    }
+
+    /** Called by the constructor of the base class. */
+    @Override
+    protected IoEventLoop newChild(Executor executor, IoHandlerFactory io, Object... none) {
+        return new FailFastLoop(this, executor, io);
+    }
+
+    private static final class FailFastLoop extends SingleThreadIoEventLoop {
+        FailFastLoop(FailFastLoops group, Executor executor, IoHandlerFactory io) {
+            super(group, executor, io);
+        }
+
+        @Override
+        protected void run() {
+            try {
+                super.run();
+            } catch (Error e) {
+                escalate(e);
+                throw e;
+            }
+        }
+
+        /** Closes the channels. Netty leaves them open if the shutdown comes while the loop runs tasks. */
+        @Override
+        protected boolean confirmShutdown() {
+            if (!isShuttingDown()) {
+                return false;
+            }
+            ioHandler().prepareToDestroy();
+            return super.confirmShutdown();
+        }
+    }
+}

@@ -1,0 +1,35 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.handler.ssl.SslHandler;
+
+/**
+ * Bytes of heap that the fixed parts of a connection count as in the {@link MemoryBudget}. The figures come from class histograms of
+ * HotSpot 17 with compressed pointers, rounded up. Whatever a peer can make larger is added by its owner.
+ */
+public final class Footprint {
+    /** A socket with its pipeline and its handler, or a stream of a tunnel. */
+    public static final int SOCKET = 1_900;
+
+    /** A TLS engine with its handlers. */
+    public static final int TLS = 2_600;
+
+    /** More during a TLS handshake. BoringSSL takes it from the C library, for which the JVM has no limit. */
+    public static final int HANDSHAKE = 16_000;
+
+    /** The codec of an HTTP/2 connection, without its HPACK table. */
+    public static final int HTTP2 = 4_000;
+
+    /** An HTTP/2 stream. */
+    public static final int STREAM = 800;
+
+    /** A request or a session, without the bytes of its head. */
+    public static final int EXCHANGE = 1_200;
+
+    private Footprint() {}
+
+    /** A socket, with TLS if it has that. To be called on its event loop. */
+    public static int of(Channel channel) {
+        return channel.pipeline().get(SslHandler.class) == null ? SOCKET : SOCKET + TLS;
+    }
+}

@@ -1,0 +1,118 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.util.internal.PlatformDependent;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
+
+/**
+ * The memory that the connections of a proxy may hold, and what they hold now. All other limits on their memory are derived from it.
+ * Each event loop enforces it with a {@link MemoryLedger}. Sizes are bytes. Thread-safe.
+ */
+public final class MemoryBudget {
+    /** The JVM limits these two separately. */
+    public enum Area {
+        /** Objects of connections and requests, by the estimates of {@link Footprint}. */
+        HEAP,
+        /** Direct memory with data that waits for a client or an endpoint. */
+        BUFFERS
+    }
+
+    /** The JVM's limit for direct memory. */
+    public static final long DIRECT_BYTES = PlatformDependent.maxDirectMemory();
+
+    /** Heap of a process without connections and routes, with the rest of the program and some margin. */
+    private static final long IDLE_HEAP_BYTES = 14L << 20;
+
+    private final long heapBytes;
+    private final long bufferBytes;
+    private final AtomicLong[] used = {new AtomicLong(), new AtomicLong()};
+    private final LongAdder evicted = new LongAdder();
+    private final List<MemoryLedger> ledgers = new CopyOnWriteArrayList<>();
+    private final int loops;
+    private volatile long reservedHeapBytes;
+
+    /**
+     * The budget of this JVM. Five eighths of the direct memory may wait. The rest is for data on its way, and for the pools of {@link
+     * TightAllocator}.
+     */
+    public MemoryBudget(int loops) {
+        this(loops, usableHeap(Runtime.getRuntime().maxMemory()), DIRECT_BYTES / 8 * 5);
+    }
+
+    MemoryBudget(int loops, long heapBytes, long bufferBytes) {
+        this.loops = loops;
+        this.heapBytes = heapBytes;
+        this.bufferBytes = bufferBytes;
+    }
+
+    /**
+     * The part of a heap for connections and routes together: two thirds of what an idle process leaves free. The garbage collector needs
+     * the last third.
+     */
+    public static long usableHeap(long maxHeapBytes) {
+        return Math.max(maxHeapBytes / 4, (maxHeapBytes - IDLE_HEAP_BYTES) / 3 * 2);
+    }
+
+    /**
+     * Sets aside heap for the routes and what belongs to them, in place of the last reservation.
+     *
+     * @param bytes 0 up to the {@linkplain #usableHeap usable heap}
+     */
+    public void reserveHeap(long bytes) {
+        reservedHeapBytes = bytes;
+    }
+
+    /** What all connections together may hold. */
+    public long limit(Area area) {
+        return area == Area.HEAP ? heapBytes - reservedHeapBytes : bufferBytes;
+    }
+
+    /** What all connections hold. At most one {@linkplain Loop#SWEEP_MILLIS sweep} old. */
+    public long used(Area area) {
+        return used[area.ordinal()].get();
+    }
+
+    /** Used part of the limit of the area that is fuller: 0 to about 1. */
+    public double utilization() {
+        return Math.max((double) used(Area.HEAP) / limit(Area.HEAP), (double) used(Area.BUFFERS) / limit(Area.BUFFERS));
+    }
+
+    /** Direct memory that Netty has taken. Its pools keep most of what was used once. */
+    public long takenBufferBytes() {
+        return Math.max(0, PlatformDependent.usedDirectMemory());
+    }
+
+    /** Number of connections that were closed to keep the budget. */
+    public long evicted() {
+        return evicted.sum();
+    }
+
+    /** An equal part of the limit for each event loop. A loop may hold more while others hold less. */
+    public long share(Area area) {
+        return limit(area) / loops;
+    }
+
+    /** Returns what is used afterwards. */
+    long add(Area area, long bytes) {
+        return used[area.ordinal()].addAndGet(bytes);
+    }
+
+    void countEviction() {
+        evicted.increment();
+    }
+
+    void register(MemoryLedger ledger) {
+        ledgers.add(ledger);
+    }
+
+    /** Makes the other loops count and evict soon, even if nothing happens on them. */
+    void auditOthers(MemoryLedger caller) {
+        for (MemoryLedger ledger : ledgers) {
+            if (ledger != caller) {
+                ledger.auditSoon();
+            }
+        }
+    }
+}

@@ -1,0 +1,242 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the connections of one event loop within the {@link MemoryBudget}. Runs on the loop's thread.
+ *
+ * <p>Whoever takes heap {@linkplain #charge charges} it; the allocator counts the buffers. The ledger {@linkplain #enforce makes room}
+ * before the loop goes on to the next connection, read or HTTP/2 stream. So no burst gets further beyond the budget than by a fixed part.
+ *
+ * <p>An audit asks each {@link MemoryHolder} what it holds, and replaces the charges by that sum. So nobody has to give a charge back, and
+ * none can leak. There is an audit at each sweep, and whenever the charges exceed the budget. It evicts in the {@link EvictionOrder}.
+ */
+public final class MemoryLedger {
+    /**
+     * A step is this part of a loop's share. An audit frees a step more than it must, and a step is charged between two audits. That
+     * spreads the cost of an audit over many connections.
+     */
+    private static final int STEPS = 16;
+
+    /** Beyond the limit by this part of it, a loop no longer waits for those that hold more than their share. */
+    private static final int OVERDRAFT_PART = 8;
+
+    /** Progress is observed only above this part of the budget, because that takes memory itself. */
+    private static final double OBSERVED_FROM = 0.5;
+
+    /** How long a client stays {@linkplain #isThrottled throttled} at most. */
+    private static final long THROTTLE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final Logger log = LoggerFactory.getLogger(MemoryLedger.class);
+
+    private final Loop loop;
+    private final MemoryBudget budget;
+    private final EvictionOrder order = new EvictionOrder();
+    private final ChannelHandler enforcer = new Enforcer();
+    private final AtomicBoolean auditScheduled = new AtomicBoolean();
+    private final Set<Long> throttled = new HashSet<>();
+
+    /** What this loop has added to the budget, by area. */
+    private final long[] booked = new long[Area.values().length];
+
+    /** Heap that was charged, and is not booked yet. Spares each request a write that all loops share. */
+    private long chargedBytes;
+
+    private long maxChargedBytes;
+
+    /** The allocator's count at which the next audit is due. */
+    private long maxAllocatedBytes;
+
+    private boolean auditing;
+    private long throttledNanos;
+    private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
+
+    MemoryLedger(Loop loop, MemoryBudget budget) {
+        this.loop = loop;
+        this.budget = budget;
+        planNextAudit();
+    }
+
+    public MemoryBudget budget() {
+        return budget;
+    }
+
+    /** Charges a new socket, and enforces the budget after each of its reads. Any thread, before the channel is registered. */
+    void watch(Channel socket) {
+        socket.pipeline().addFirst(enforcer);
+    }
+
+    /**
+     * Counts heap that a {@link MemoryHolder} takes. Closes nothing, so it may be called anywhere.
+     *
+     * @param bytes may be too high. Negative to give back what was charged, which spares audits
+     */
+    public void charge(long bytes) {
+        chargedBytes += bytes;
+    }
+
+    /** Evicts connections if the budget is used up, perhaps the caller's. To be called only while no exchange is being processed. */
+    public void enforce() {
+        if (auditing) {
+            return;
+        }
+        boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes;
+        if (chargedBytes > maxChargedBytes) {
+            due |= book(Area.HEAP, chargedBytes) > budget.limit(Area.HEAP);
+            chargedBytes = 0;
+        }
+        if (due) {
+            audit(loop.tick());
+            budget.auditOthers(this);
+        }
+    }
+
+    /** Whether a client has just lost requests because it held most of the heap. It should not get much more for now. */
+    public boolean isThrottled(Channel client) {
+        return !throttled.isEmpty() && throttled.contains(EvictionOrder.clientOf(client));
+    }
+
+    /** Any thread. */
+    void auditSoon() {
+        if (auditScheduled.compareAndSet(false, true)) {
+            try {
+                loop.executor().execute(() -> {
+                    auditScheduled.set(false);
+                    audit(loop.tick());
+                });
+            } catch (RejectedExecutionException e) {
+                log.debug("an event loop has ended, and holds nothing any more");
+            }
+        }
+    }
+
+    /** Counts what is held, and evicts if that is too much. */
+    void audit(long nowNanos) {
+        auditing = true;
+        try {
+            if (nowNanos - throttledNanos > THROTTLE_NANOS) {
+                throttled.clear();
+                throttledNanos = nowNanos;
+            }
+            count();
+            if (budget.utilization() > OBSERVED_FROM) {
+                loop.forEachSwept(holder -> order.observe(holder, nowNanos));
+                evict(Area.BUFFERS, nowNanos);
+                evict(Area.HEAP, nowNanos);
+            } else {
+                order.clear();
+            }
+        } finally {
+            auditing = false;
+            planNextAudit();
+        }
+    }
+
+    /** A holder has left the sweep. */
+    void forget(Swept holder) {
+        order.forget(holder);
+    }
+
+    private void planNextAudit() {
+        chargedBytes = 0;
+        maxChargedBytes = step(Area.HEAP);
+        maxAllocatedBytes = Math.max(budget.limit(Area.BUFFERS), TightAllocator.unpooledBytes() + step(Area.BUFFERS));
+    }
+
+    private long step(Area area) {
+        return budget.share(area) / STEPS;
+    }
+
+    private void count() {
+        long[] held = new long[booked.length];
+        loop.forEachSwept(holder -> {
+            held[Area.HEAP.ordinal()] += holder.heapBytes();
+            held[Area.BUFFERS.ordinal()] += holder.heldBytes();
+        });
+        for (Area area : Area.values()) {
+            book(area, held[area.ordinal()] - booked[area.ordinal()]);
+        }
+    }
+
+    /** Returns what all loops use afterwards. */
+    private long book(Area area, long bytes) {
+        booked[area.ordinal()] += bytes;
+        return budget.add(area, bytes);
+    }
+
+    private void evict(Area area, long nowNanos) {
+        long excess = budget.used(area) - budget.limit(area);
+        long own = booked[area.ordinal()];
+        long owed = Math.min(excess, own - budget.share(area));
+        if (excess > budget.limit(area) / OVERDRAFT_PART) {
+            // The loop that holds most may get no processor at the moment.
+            owed = Math.max(owed, Math.min(step(area), own - 4 * step(area)));
+        }
+        if (owed <= 0) {
+            return;
+        }
+        for (EvictionOrder.Victim victim : order.choose(area, owed + step(area), nowNanos)) {
+            // It may have ended with an earlier one.
+            if (victim.holder().sweepIndex() != Swept.NOT_SWEPT) {
+                loop.guarded(victim.holder(), holder -> evict(victim, area, nowNanos));
+            }
+        }
+        count();
+    }
+
+    private void evict(EvictionOrder.Victim victim, Area area, long nowNanos) {
+        Swept holder = victim.holder();
+        Channel channel = holder.clientChannel();
+        if (area == Area.HEAP && victim.dominant() && holder.isBusy()) {
+            throttled.add(EvictionOrder.clientOf(channel));
+        }
+        if (channel != null && nowNanos - loggedNanos >= LOG_INTERVAL_NANOS) {
+            loggedNanos = nowNanos;
+            log.warn(
+                    "the memory for connections is used up: closing those of the clients that hold most, such as {}."
+                            + " If this traffic is normal, raise limits.memory",
+                    ClientAddresses.of(channel).clientText());
+        }
+        budget.countEviction();
+        holder.evict();
+        if (channel != null && !channel.isOpen()) {
+            HeldInput.discard(channel);
+        }
+    }
+
+    /** First in the pipeline of every socket. When an event has passed all handlers, any connection can be closed safely. */
+    @ChannelHandler.Sharable
+    private final class Enforcer extends ChannelInboundHandlerAdapter {
+        @Override
+        public void handlerAdded(ChannelHandlerContext ctx) {
+            charge(Footprint.SOCKET);
+        }
+
+        @Override
+        public void channelActive(ChannelHandlerContext ctx) {
+            ctx.fireChannelActive();
+            // A connect may succeed at once, inside the exchange that began it.
+            if (ctx.channel().parent() != null) {
+                enforce();
+            }
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            ctx.fireChannelRead(message);
+            enforce();
+        }
+    }
+}
