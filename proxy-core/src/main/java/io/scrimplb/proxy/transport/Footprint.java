@@ -15,7 +15,7 @@ public final class Footprint {
     public static final int TLS = 2_600;
 
     /** More during a TLS handshake. BoringSSL takes it from the C library, for which the JVM has no limit. */
-    public static final int HANDSHAKE = 16_000;
+    public static final int HANDSHAKE = 12_000;
 
     /** The codec of an HTTP/2 connection, without its HPACK table. */
     public static final int HTTP2 = 4_000;

@@ -11,10 +11,12 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.StallingEndpoint;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
@@ -162,5 +164,38 @@ class HeldMemoryTest {
 
         await().atMost(SOON).until(() -> endpoint.requests() == 1);
         awaitHeld(PIECE_BYTES * 5L / 4);
+    }
+
+    /** Fails if Netty has renamed what the size of the table is read from. */
+    @Test
+    void anHpackTableCountsWithWhatIsInIt() throws IOException {
+        proxy.start(SpecBuilder.webTo(proxy.with(HttpEndpoint.named("app")).address()));
+        H2Client client = proxy.with(H2Client.connect(proxy.web()));
+        await().atMost(SOON)
+                .untilAsserted(() ->
+                        assertThat(proxy.server().memory().used(Area.HEAP)).isBetween(5_000L, 10_000L));
+
+        byte[] tinyEntries = "@\1a\1b".repeat(120).getBytes(StandardCharsets.US_ASCII);
+        client.send(H2Frame.headers(client.newStream(), true, tinyEntries));
+
+        await().atMost(SOON).until(() -> proxy.server().memory().used(Area.HEAP) > 20_000);
+    }
+
+    @Test
+    void theLargestRequestIsEndedWith503AndAnotherOneGoesOn() throws IOException {
+        StallingEndpoint endpoint = proxy.with(StallingEndpoint.withoutAnswer());
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client large = proxy.with(H2Client.connect(proxy.web()));
+        int stream = large.get("a.test", "/", "long: " + "x".repeat(15_000));
+        proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        await().atMost(SOON).until(() -> endpoint.requests() == 2);
+
+        MemoryBudget budget = proxy.server().memory();
+        budget.reserveHeap(budget.limit(Area.HEAP) - 30_000);
+
+        H2Client.Response response = large.response(stream);
+        assertThat(response.status()).isEqualTo(503);
+        assertThat(response.value("x-scrimp-error")).isEqualTo("memory-limit");
+        await().atMost(SOON).until(() -> proxy.server().activeExchanges() == 1);
     }
 }
