@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param applicationPort port of the application, 1 to 65535
  * @param protocol how the load balancer talks to the application
  * @param version any text of 1 to 64 printable characters; null if not given
- * @param weight share of the requests relative to other endpoints, 1 to 1000
+ * @param weight share of the requests relative to other endpoints, 0 to 1000
  * @param balance name of the balancing policy; null if the load balancer may choose
  * @param options further settings for connections to the application
  * @param branch what is behind it if a load balancer announces it to its parents; null if a backend does

@@ -10,7 +10,7 @@ import java.util.Locale;
  * @param path the load balancers on the longest way that the announcement came, from the lowest to the child itself; 1 to 16
  *     names of up to 80 visible characters
  * @param endpoints number of endpoints behind the child, 1 to 1,000,000
- * @param weight sum of their weights, 1 to 1,000,000,000
+ * @param weight sum of their weights, 0 to 1,000,000,000
  * @param state that of the best of them. Only those in this state are counted
  */
 public record Branch(List<String> path, int endpoints, int weight, State state) {

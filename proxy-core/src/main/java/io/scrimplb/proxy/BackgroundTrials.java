@@ -5,9 +5,11 @@ import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.check.HealthRequest;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.health.EjectionState;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.OutlierDetector;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
@@ -21,6 +23,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,7 +39,13 @@ final class BackgroundTrials {
     /** Trials that begin at one look. */
     private static final int MAX_TRIALS = 100;
 
-    /** Time for the answer to a request of the proxy. Longer for an application that is slow anyway. */
+    /** Time between two looks at an endpoint that lets requests wait. Most slow requests have ended by then. */
+    private static final long WATCH_MILLIS = 500;
+
+    /** Time for the answer to a request of the proxy, which may wait behind a client's. New requests go elsewhere meanwhile. */
+    private static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Time for a connect. Longer for an application that is slow anyway. */
     private static final Duration LEAST_TIMEOUT = Duration.ofSeconds(1);
 
     private static final Duration MAX_TIMEOUT = Duration.ofSeconds(5);
@@ -54,9 +64,14 @@ final class BackgroundTrials {
     private final EventLoops loops;
     private final Loop loop;
     private final EndpointTrials trials;
+    private final ProxyContext context;
+    private final Function<String, @Nullable FilterChain> filters;
     private final TrialTurns turns = new TrialTurns(MAX_TRIALS);
 
-    BackgroundTrials(EventLoops loops, ProxyContext context) {
+    /** @param filters those of an upstream, by its name */
+    BackgroundTrials(EventLoops loops, ProxyContext context, Function<String, @Nullable FilterChain> filters) {
+        this.context = context;
+        this.filters = filters;
         this.loops = loops;
         this.loop = loops.loops().get(0);
         this.trials = context.trials();
@@ -72,9 +87,9 @@ final class BackgroundTrials {
             long now = loop.tick();
             trials.takeOpen(one -> {
                 if (one.suspicion() == EjectionReason.SILENT) {
-                    ask(one.upstream(), one.endpoint());
+                    watch(one.upstream(), one.endpoint());
                 } else {
-                    compare(one.upstream(), one.endpoint(), one.suspicion());
+                    compare(one.upstream(), one.endpoint());
                 }
             });
             turns.look();
@@ -94,55 +109,81 @@ final class BackgroundTrials {
         }
     }
 
-    /** Asks an endpoint that lets requests wait. A slow request is no fault, but an application that answers nothing is. */
-    private void ask(Upstream upstream, Endpoint endpoint) {
-        EndpointHealth health = endpoint.state().health();
-        long askedNanos = loop.now();
-        request(upstream, endpoint, check(upstream), ANY, timeout(endpoint), result -> {
-            if (!health.stall().isStalledSince(askedNanos)) {
-                // Clients got answers meanwhile. Only the page that was asked for is slow.
-                return;
-            }
-            if (result.kind() == CheckResult.Kind.PASSED || result.kind() == CheckResult.Kind.UNKNOWN) {
-                health.stall().works(loop.now());
-                return;
-            }
-            eject(
-                    upstream,
-                    endpoint,
-                    result.kind() == CheckResult.Kind.REFUSED ? EjectionReason.UNREACHABLE : EjectionReason.SILENT);
-        });
-    }
-
-    /** Puts an endpoint aside if its answers are much worse than those of the others. */
-    private void compare(Upstream upstream, Endpoint endpoint, EjectionReason suspicion) {
-        List<OutlierDetector.Sample> others = upstream.admitted().stream()
-                .filter(other -> other.state() != endpoint.state() && other.fit())
-                .map(other -> sample(other.state(), suspicion))
-                .toList();
-        if (OutlierDetector.isOutlier(sample(endpoint.state(), suspicion), others, loop.now())) {
-            eject(upstream, endpoint, suspicion);
+    /** Looks after an endpoint for as long as it lets requests wait. */
+    private void watch(Upstream upstream, Endpoint endpoint) {
+        if (!endpoint.state().retired() && !endpoint.state().health().stall().endWatch()) {
+            loop.executor().schedule(() -> ask(upstream, endpoint), WATCH_MILLIS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private static OutlierDetector.Sample sample(EndpointState state, EjectionReason suspicion) {
+    /** Asks an endpoint that lets requests wait. A slow request is no fault, but an application that answers nothing is. */
+    private void ask(Upstream before, Endpoint endpoint) {
+        Upstream upstream = context.snapshot().upstreams().getOrDefault(before.name(), before);
+        EndpointState state = endpoint.state();
+        EndpointHealth health = state.health();
+        if (!health.stall().isStalled() || health.ejection().isEjected() || health.outOfService() || state.retired()) {
+            watch(upstream, endpoint);
+            return;
+        }
+        long askedNanos = loop.tick();
+        request(upstream, endpoint, check(upstream), ANY, answerTimeout(), result -> {
+            // Else clients got answers meanwhile, and only the page that was asked for is slow.
+            if (health.stall().isStalledSince(askedNanos)) {
+                judge(upstream, endpoint, result.kind());
+            }
+            watch(upstream, endpoint);
+        });
+    }
+
+    private void judge(Upstream upstream, Endpoint endpoint, CheckResult.Kind answer) {
+        EndpointHealth health = endpoint.state().health();
+        if (answer == CheckResult.Kind.REFUSED) {
+            trials.failed(upstream, endpoint, Outcome.REFUSED, loop.now());
+        } else if (answer == CheckResult.Kind.LATE) {
+            eject(upstream, endpoint, EjectionReason.SILENT);
+        } else if (answer == CheckResult.Kind.FAILED && health.stall().isBroken()) {
+            eject(upstream, endpoint, EjectionReason.CLOSING);
+        } else {
+            health.stall().works(loop.now());
+        }
+    }
+
+    private Duration answerTimeout() {
+        return Duration.ofNanos(Math.min(
+                ANSWER_TIMEOUT.toNanos(), context.snapshot().deadlines().firstByte()));
+    }
+
+    /** Puts an endpoint aside if its answers are much worse than those of the others. */
+    private void compare(Upstream upstream, Endpoint endpoint) {
+        List<OutlierDetector.Sample> others = upstream.admitted().stream()
+                .filter(other -> other.state() != endpoint.state() && other.fit())
+                .map(other -> sample(other.state()))
+                .toList();
+        if (OutlierDetector.isOutlier(sample(endpoint.state()), others, loop.now())) {
+            eject(upstream, endpoint, EjectionReason.ERRORS);
+        }
+    }
+
+    private static OutlierDetector.Sample sample(EndpointState state) {
         return new OutlierDetector.Sample(
-                state.health().badAnswers(suspicion), state.counters().responses());
+                state.health().errors(), state.counters().responses());
     }
 
     private void eject(Upstream upstream, Endpoint endpoint, EjectionReason reason) {
         EndpointHealth health = endpoint.state().health();
         // A version that waits steps in for endpoints that answer nothing, but not for those that answer badly.
-        List<Endpoint> others = reason == EjectionReason.SILENT ? upstream.endpoints() : upstream.admitted();
-        List<EndpointHealth> all =
-                others.stream().map(one -> one.state().health()).toList();
-        boolean allowed = reason.unreachable()
-                || OutlierDetector.mayEject(health, all, upstream.health().maxEjectedPercent());
+        List<Endpoint> others = reason == EjectionReason.ERRORS ? upstream.admitted() : upstream.endpoints();
+        List<EndpointHealth> all = others.stream()
+                .filter(one -> one.weight() > 0)
+                .map(one -> one.state().health())
+                .toList();
+        boolean allowed =
+                OutlierDetector.mayEject(health, all, upstream.health().maxEjectedPercent());
         if (allowed && health.ejection().eject(reason, loop.now())) {
             trials.eject(upstream, endpoint);
             if (endpoint.state().shouldLogFault(reason.description(), loop.now())) {
                 log.warn(
-                        "{} of {} {}; it gets no requests until it works again",
+                        "{} of {} {}; it gets no new clients until it works again",
                         Endpoint.label(endpoint.address()),
                         upstream.name(),
                         reason.description());
@@ -159,9 +200,10 @@ final class BackgroundTrials {
                 reason.unreachable() ? CONNECT : check(upstream),
                 reason == EjectionReason.ERRORS ? NO_SERVER_ERROR : ANY,
                 // No client waits for the result, and a slow page must not keep a working endpoint out of use.
-                reason.unreachable() ? timeout(endpoint) : MAX_TIMEOUT,
+                reason.unreachable() ? timeout(endpoint) : answerTimeout(),
                 result -> {
                     if (result.kind() == CheckResult.Kind.PASSED) {
+                        endpoint.state().health().returns(loop.now());
                         ejection.trialPassed(loop.now());
                         endpoint.state().connected(loop.now());
                         endpoint.state().health().stall().answered();
@@ -194,7 +236,7 @@ final class BackgroundTrials {
             Consumer<CheckResult> result) {
         HealthCheckSpec once =
                 new HealthCheckSpec(check.path(), check.host(), expected, check.interval(), timeout, 1, 1);
-        new HealthRequest(loop, new CheckTarget(endpoint, once, upstream.connection(), upstream.tls()), found -> {
+        new HealthRequest(loop, new CheckTarget(endpoint, once, upstream, filters.apply(upstream.name())), found -> {
                     loop.tick();
                     result.accept(found);
                 })

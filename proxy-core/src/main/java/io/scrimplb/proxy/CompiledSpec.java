@@ -4,6 +4,7 @@ import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.routing.CompiledListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
@@ -228,6 +229,12 @@ final class CompiledSpec {
                 upstream.queue().wake(Integer.MAX_VALUE);
             }
         }
+    }
+
+    /** The filters of an upstream; null if it has none. */
+    @Nullable
+    FilterChain filters(String upstream) {
+        return upstreams.filters(upstream);
     }
 
     Collection<EndpointCounters> endpointCounters() {

@@ -15,7 +15,6 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
-import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -86,7 +85,9 @@ record CompiledUpstream(
                     "upstream " + name, "is not served, because its filters work only with HTTP; remove them", false));
             specs = List.of();
         }
-        Map<EndpointKey, EndpointState> states = new HashMap<>();
+        Optional<HealthCheckSpec> check = SpecValidator.healthCheck(wanted, problems);
+        boolean sameCheck = before != null && before.check.equals(check);
+        Map<EndpointKey, Endpoint> known = new HashMap<>();
         // By address only: members that offer the same address share the counters.
         Map<String, EndpointCounters> counters = new HashMap<>();
         if (before != null) {
@@ -94,7 +95,7 @@ record CompiledUpstream(
             boolean same = before.wanted.connection().equals(wanted.connection());
             for (Endpoint endpoint : before.upstream.endpoints()) {
                 if (same) {
-                    states.put(endpoint.key(), endpoint.state());
+                    known.put(endpoint.key(), endpoint);
                 }
                 counters.put(
                         endpoint.state().counters().backend(), endpoint.state().counters());
@@ -107,7 +108,8 @@ record CompiledUpstream(
         int levelsBelow = 0;
         for (EndpointSpec spec : specs) {
             EndpointKey key = new EndpointKey(name, spec.address(), spec.member());
-            EndpointState state = states.get(key);
+            Endpoint old = known.get(key);
+            EndpointState state = old == null ? null : old.state();
             if (state == null) {
                 state = new EndpointState(counters.computeIfAbsent(
                         Endpoint.label(spec.address()), label -> new EndpointCounters(name, label, loops)));
@@ -115,6 +117,12 @@ record CompiledUpstream(
             } else if (state.health().disabled() && spec.state() != AdminState.DISABLED) {
                 // Most likely the application was stopped meanwhile.
                 state.slowStart(slowStart);
+            }
+            boolean changed = old == null
+                    || !old.version().equals(spec.version())
+                    || state.health().disabled();
+            if (check.isPresent() && spec.state() != AdminState.DISABLED && (changed || !sameCheck)) {
+                state.health().requireCheck();
             }
             state.health().member(spec.suspected(), spec.leaving());
             state.health().administered(spec.state());
@@ -124,7 +132,7 @@ record CompiledUpstream(
             levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
             endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child));
         }
-        Optional<HealthCheckSpec> check = SpecValidator.healthCheck(wanted, problems);
+
         AtomicInteger cursor = before == null ? new AtomicInteger() : before.cursor;
         Upstream upstream = new Upstream(
                 name,
@@ -139,10 +147,7 @@ record CompiledUpstream(
                 wanted.connection(),
                 tls(wanted, before, shared.tlsContexts(), contexts, problems),
                 before == null ? new ApplicationCounters(name, loops) : before.upstream.counters(),
-                new HealthSpec(
-                        check,
-                        wanted.health().maxEjectedPercent(),
-                        wanted.health().slowStart()),
+                wanted.health().with(check),
                 wanted.queue(),
                 before == null ? new RequestQueue() : before.upstream.queue(),
                 before == null ? new RetryBudget() : before.upstream.retries(),

@@ -161,7 +161,7 @@ final class CompiledUpstreams {
             one.check().ifPresent(check -> {
                 for (Endpoint endpoint : upstream.endpoints()) {
                     if (!endpoint.state().health().disabled()) {
-                        targets.add(new CheckTarget(endpoint, check, upstream.connection(), upstream.tls()));
+                        targets.add(new CheckTarget(endpoint, check, upstream, one.filters()));
                     }
                 }
             });

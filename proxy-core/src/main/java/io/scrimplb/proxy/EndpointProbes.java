@@ -3,8 +3,6 @@ package io.scrimplb.proxy;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.scrimplb.proxy.endpoint.Endpoint;
-import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Dial;
 import io.scrimplb.proxy.transport.EventLoops;
@@ -23,27 +21,25 @@ import java.util.function.Consumer;
  */
 final class EndpointProbes {
     private final EventLoops loops;
-    private final ProxyContext context;
 
     /** Those that have no result yet. Guarded by this. */
     private final Map<InetSocketAddress, List<Probe>> open = new HashMap<>();
 
-    private record Probe(long begunNanos, Consumer<Boolean> answer) {}
+    private record Probe(Consumer<Boolean> answer) {}
 
-    EndpointProbes(EventLoops loops, ProxyContext context) {
+    EndpointProbes(EventLoops loops) {
         this.loops = loops;
-        this.context = context;
     }
 
     /** See {@link ProxyServer#reach}. */
     void reach(InetSocketAddress endpoint, Duration timeout, Consumer<Boolean> answer) {
-        Probe probe = new Probe(System.nanoTime(), answer);
+        Probe probe = new Probe(answer);
         add(endpoint, probe);
         ChannelHandler closing = new ChannelInboundHandlerAdapter() {
             @Override
             public void channelActive(ChannelHandlerContext ctx) {
                 ctx.close();
-                context.answers(Endpoint.label(endpoint));
+
                 takeAll(endpoint).forEach(each -> each.answer().accept(true));
             }
         };
@@ -51,9 +47,7 @@ final class EndpointProbes {
             if (!take(endpoint, probe)) {
                 return;
             }
-            if (ConnectFailures.isSilent(cause)) {
-                context.giveUp(Endpoint.label(endpoint), probe.begunNanos(), System.nanoTime());
-            }
+
             answer.accept(!ConnectFailures.blameEndpoint(cause));
         });
     }

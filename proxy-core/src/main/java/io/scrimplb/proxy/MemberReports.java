@@ -123,6 +123,6 @@ public final class MemberReports {
     /** Whether an endpoint of another member can take the requests. */
     private static boolean hasOther(Upstream upstream, String member) {
         return upstream.endpoints().stream()
-                .anyMatch(other -> !other.key().member().equals(member) && other.fit());
+                .anyMatch(other -> !other.key().member().equals(member) && other.fit() && other.weight() > 0);
     }
 }

@@ -89,8 +89,8 @@ public final class ProxyServer implements AutoCloseable {
                         TimeUnit.MILLISECONDS);
         checks = new HealthChecks(loops, false);
         members = new MemberReports(loops, () -> compiled);
-        probes = new EndpointProbes(loops, context);
-        new BackgroundTrials(loops, context).start();
+        probes = new EndpointProbes(loops);
+        new BackgroundTrials(loops, context, name -> compiled.filters(name)).start();
     }
 
     /** Uses another thread than the event loop, because {@link #apply} may hold the lock while it binds sockets. */
@@ -283,9 +283,7 @@ public final class ProxyServer implements AutoCloseable {
     }
 
     /**
-     * Tests whether an endpoint accepts connections. If its host does not answer, requests that wait for the endpoint are sent
-     * to another one, or get 504 if they must not be repeated. They stay if, since the test began, the endpoint has passed
-     * another test, or has accepted or answered another request of their application.
+     * Tests whether an endpoint accepts connections. Has no effect on requests.
      *
      * @param answer receives the result on an event loop; must not block
      */

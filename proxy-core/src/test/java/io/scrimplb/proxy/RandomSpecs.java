@@ -161,7 +161,7 @@ final class RandomSpecs {
     private UpstreamSpec upstream(String name) {
         List<EndpointSpec> endpoints = new ArrayList<>();
         for (int i = random.nextInt(5); i > 0; i--) {
-            // Two members may offer the same address. A port of 0 and a weight of 0 are invalid.
+            // Two members may offer the same address. A port of 0 is invalid.
             int port = random.nextInt(60) == 0 ? 0 : 8000 + random.nextInt(4);
             endpoints.add(new EndpointSpec(
                     "m" + random.nextInt(2),

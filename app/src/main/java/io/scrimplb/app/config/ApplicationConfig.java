@@ -16,7 +16,7 @@ import java.util.Optional;
  * @param domains host names, lower case, {@code *.example.com} allowed; empty for all
  * @param paths path prefixes, each starting with {@code /}; never empty
  * @param version at most 64 characters
- * @param weight share of the requests compared to other endpoints, 1 to 1000
+ * @param weight share of the requests compared to other endpoints, 0 to 1000
  * @param balance how endpoints are chosen; empty for the default of the load balancer
  * @param options further options; the load balancer reads some of them, see {@link #settings}
  */

@@ -64,8 +64,8 @@ final class ApplicationSchema {
             "Version of the application, such as 1.4.2. One that is not compatible with the version that serves has to wait. See [Versions](versions.md).");
     static final Key<Integer> WEIGHT = Key.of(
                     "weight",
-                    ScalarTypes.integer(1, 1000),
-                    "Share of the requests, relative to the weights of the other endpoints.")
+                    ScalarTypes.integer(0, 1000),
+                    "Share of the requests, relative to the weights of the other endpoints. 0 takes no new clients, and keeps sticky ones.")
             .defaultsTo("100");
     static final Key<PemTypes.Authorities> CA = Key.of(
             "ca",

@@ -3,6 +3,7 @@ package io.scrimplb.app.config;
 import io.scrimplb.app.rollout.RolloutSettings;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.BodyLimitSpec;
+import io.scrimplb.proxy.spec.CookieSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.LogSpec;
@@ -37,9 +38,14 @@ public record ApplicationSettings(
     static {
         BY_KEY.put("balance", settings -> settings.balance);
         BY_KEY.put("sticky", settings -> settings.balance instanceof BalancePolicy.Sticky);
+        BY_KEY.put(
+                "sticky-cookie",
+                settings ->
+                        settings.balance instanceof BalancePolicy.Sticky sticky ? sticky.cookie() : CookieSpec.DEFAULT);
         BY_KEY.put("rollout", settings -> settings.rollout);
         BY_KEY.put("health", settings -> settings.health.check());
         BY_KEY.put("max-ejected", settings -> settings.health.maxEjectedPercent());
+        BY_KEY.put("retry-timeout", settings -> settings.health.retryTimeout());
         BY_KEY.put("slow-start", settings -> settings.health.slowStart());
         BY_KEY.put("max-in-flight", settings -> settings.queue.maxInFlight());
         BY_KEY.put("queue-size", settings -> settings.queue.maxWaiting());

@@ -83,8 +83,11 @@ final class BalanceSchema {
     /** @param values read with both keys; those that are missing have the built-in defaults */
     static BalancePolicy policy(Values values) {
         BalancePolicy chosen = values.find(BALANCE).map(BalanceSchema::chosen).orElse(BalancePolicy.P2C);
-        return values.is(STICKY, sticky -> sticky) && !(chosen instanceof BalancePolicy.Sticky)
-                ? new BalancePolicy.Sticky(chosen)
+        if (chosen instanceof BalancePolicy.Sticky sticky) {
+            return new BalancePolicy.Sticky(sticky.first(), CookieSchema.cookie(values));
+        }
+        return values.is(STICKY, sticky -> sticky)
+                ? new BalancePolicy.Sticky(chosen, CookieSchema.cookie(values))
                 : chosen;
     }
 

@@ -6,7 +6,7 @@ import java.util.Optional;
 /**
  * What an operator decided about an endpoint.
  *
- * @param weight replaces the one that was announced, 1 to 1000; empty to keep that
+ * @param weight replaces the one that was announced, 0 to 1000; empty to keep that
  */
 public record EndpointDecision(AdminState state, Optional<Integer> weight) {
     public static final EndpointDecision NONE = new EndpointDecision(AdminState.ENABLED, Optional.empty());

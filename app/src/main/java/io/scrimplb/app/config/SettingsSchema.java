@@ -2,6 +2,7 @@ package io.scrimplb.app.config;
 
 import io.scrimplb.app.config.schema.BadValueException;
 import io.scrimplb.app.config.schema.Key;
+import io.scrimplb.app.config.schema.NetworkTypes;
 import io.scrimplb.app.config.schema.QuotedText;
 import io.scrimplb.app.config.schema.ScalarTypes;
 import io.scrimplb.app.config.schema.ValueType.ListType;
@@ -14,12 +15,12 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.StatusRange;
 import io.scrimplb.proxy.spec.TraceSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -62,6 +63,8 @@ final class SettingsSchema {
             "path",
             PATH_AND_QUERY,
             "Path to request. Without one, a check only connects. Not for protocol tcp and tls.");
+    static final Key<String> HEALTH_HOST = Key.of(
+            "host", NetworkTypes.EXACT_DOMAIN, "Host header of the request. Default: the application's first domain.");
     static final Key<List<StatusRange>> HEALTH_STATUS = Key.of(
                     "expected-status",
                     new ListType<>("status codes and ranges", STATUS_RANGE),
@@ -83,11 +86,12 @@ final class SettingsSchema {
     static final Key<Integer> HEALTH_DOWN = Key.of(
                     "down",
                     ScalarTypes.integer(1, 100),
-                    "Number of failed checks in a row that make an endpoint unhealthy.")
+                    "Number of failed checks in a row that make an endpoint unhealthy. One refused connection is enough.")
             .defaultsTo("3");
     static final Key<Values> HEALTH = Key.of(
             "health",
-            ObjectType.optional(HEALTH_PATH, HEALTH_STATUS, HEALTH_INTERVAL, HEALTH_TIMEOUT, HEALTH_UP, HEALTH_DOWN),
+            ObjectType.optional(
+                    HEALTH_PATH, HEALTH_HOST, HEALTH_STATUS, HEALTH_INTERVAL, HEALTH_TIMEOUT, HEALTH_UP, HEALTH_DOWN),
             "Regular checks of every endpoint. {} only connects, every 5 seconds.");
     static final Key<Integer> MAX_EJECTED = Key.of(
                     "max-ejected",
@@ -95,6 +99,11 @@ final class SettingsSchema {
                     "Largest part of an application's endpoints that gets no requests for a while because requests"
                             + " failed there. 0% turns this off.")
             .defaultsTo("50%");
+    static final Key<Duration> RETRY_TIMEOUT = Key.of(
+            "retry-timeout",
+            ScalarTypes.duration(Duration.ofMillis(100), HOUR),
+            "Time without a response after which a request such as GET, PUT or DELETE goes to another endpoint."
+                    + " It may then run twice. Off unless it is set.");
     static final Key<Duration> SLOW_START = Key.of(
                     "slow-start",
                     ScalarTypes.duration(Duration.ZERO, HOUR),
@@ -130,9 +139,11 @@ final class SettingsSchema {
     static final List<Key<?>> DEFAULTS = List.of(
             BalanceSchema.BALANCE,
             BalanceSchema.STICKY,
+            CookieSchema.STICKY_COOKIE,
             RolloutSchema.ROLLOUT,
             HEALTH,
             MAX_EJECTED,
+            RETRY_TIMEOUT,
             SLOW_START,
             MAX_IN_FLIGHT,
             QUEUE_SIZE,
@@ -184,7 +195,9 @@ final class SettingsSchema {
                 new HealthSpec(
                         values.find(HEALTH).map(SettingsSchema::check),
                         values.need(MAX_EJECTED),
-                        values.need(SLOW_START)),
+                        values.need(SLOW_START),
+                        values.find(RETRY_TIMEOUT),
+                        SiteSpec.UNKNOWN),
                 new QueueSpec(
                         values.find(MAX_IN_FLIGHT).orElse(QueueSpec.DEFAULT.maxInFlight()),
                         values.need(QUEUE_SIZE),
@@ -198,7 +211,7 @@ final class SettingsSchema {
     private static HealthCheckSpec check(Values health) {
         return new HealthCheckSpec(
                 health.find(HEALTH_PATH),
-                Optional.empty(),
+                health.find(HEALTH_HOST),
                 health.need(HEALTH_STATUS),
                 health.need(HEALTH_INTERVAL),
                 health.need(HEALTH_TIMEOUT),

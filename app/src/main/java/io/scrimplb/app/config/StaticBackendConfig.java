@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param domains host names, lower case; empty for all
  * @param paths path prefixes; never empty
  * @param version at most 64 characters
- * @param weight share of the requests for each address, 1 to 1000
+ * @param weight share of the requests for each address, 0 to 1000
  * @param options as in {@link ApplicationConfig}
  */
 public record StaticBackendConfig(

@@ -22,8 +22,8 @@ record EndpointVerdict(
     static final String FIT = "fit";
 
     /** What a person did comes first, because it explains the rest. */
-    private static final List<String> ORDER =
-            List.of("disabled", "draining", "leaving", "unhealthy", "ejected", "suspected", "waiting", FIT);
+    private static final List<String> ORDER = List.of(
+            "disabled", "draining", "leaving", "unhealthy", "ejected", "suspected", "unchecked", "waiting", FIT);
 
     /** @param reason why it is ejected or unhealthy, as far as is known */
     static EndpointVerdict of(EndpointStatus endpoint, @Nullable String reason) {

@@ -23,7 +23,7 @@ import java.util.stream.Collectors;
 final class StatusChanges {
     /** These concern a whole member or version, which has an event of its own. */
     private static final Set<EndpointFact> TOLD_ELSEWHERE =
-            Set.of(EndpointFact.SUSPECTED, EndpointFact.LEAVING, EndpointFact.WAITING);
+            Set.of(EndpointFact.SUSPECTED, EndpointFact.LEAVING, EndpointFact.UNCHECKED, EndpointFact.WAITING);
 
     private final AdminStatus before;
     private final AdminStatus after;
@@ -130,7 +130,8 @@ final class StatusChanges {
 
     private static boolean fit(ApplicationStatus application) {
         return application.endpoints().stream()
-                .anyMatch(endpoint -> endpoint.facts().isEmpty());
+                .anyMatch(endpoint -> Set.of(EndpointFact.UNCHECKED)
+                        .containsAll(endpoint.facts().keySet()));
     }
 
     private void endpoints(String object, ApplicationStatus was, ApplicationStatus application) {

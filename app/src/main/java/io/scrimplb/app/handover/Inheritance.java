@@ -11,11 +11,9 @@ import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
@@ -24,16 +22,12 @@ import java.util.concurrent.CompletionException;
  *
  * @param sockets file descriptors of the listening sockets, by address. Whoever has this record has to close them
  * @param ticketKeys keys with which clients resume TLS sessions
- * @param unhealthy endpoints that fail their health checks, as {@code APPLICATION ADDRESS}
  * @param applications number of applications that clients can reach
  */
-public record Inheritance(
-        Map<InetSocketAddress, List<Integer>> sockets,
-        List<byte[]> ticketKeys,
-        Set<String> unhealthy,
-        int applications) {
+public record Inheritance(Map<InetSocketAddress, List<Integer>> sockets, List<byte[]> ticketKeys, int applications) {
+
     /** Of a process that replaces no other one. */
-    public static final Inheritance NONE = new Inheritance(Map.of(), List.of(), Set.of(), 0);
+    public static final Inheritance NONE = new Inheritance(Map.of(), List.of(), 0);
 
     private static final Duration PASSING = Duration.ofSeconds(10);
 
@@ -49,8 +43,7 @@ public record Inheritance(
                 address(listeners.addObject(), address).put("sockets", descriptors.size()));
         ArrayNode keys = message.putArray("ticket-keys");
         ticketKeys.forEach(keys::add);
-        ArrayNode sick = message.putArray("unhealthy");
-        unhealthy.forEach(sick::add);
+
         message.put("applications", applications);
     }
 
@@ -82,12 +75,10 @@ public record Inheritance(
         for (JsonNode key : description.path("ticket-keys")) {
             keys.add(key.binaryValue());
         }
-        Set<String> unhealthy = new HashSet<>();
-        description.path("unhealthy").forEach(endpoint -> unhealthy.add(endpoint.asText()));
+
         return new Inheritance(
                 divide(counts, from.receive(all, PASSING)),
                 keys,
-                unhealthy,
                 description.path("applications").asInt());
     }
 
@@ -122,7 +113,7 @@ public record Inheritance(
             sockets.forEach((address, descriptors) -> counts.put(address, descriptors.size()));
             List<Integer> copies = receiver.receive(descriptors().size(), PASSING);
             sending.join();
-            return new Inheritance(divide(counts, copies), ticketKeys, unhealthy, applications);
+            return new Inheritance(divide(counts, copies), ticketKeys, applications);
         }
     }
 }

@@ -11,7 +11,7 @@
  *                                        welcome {protocol, version, pid, ready}
  * warms up; its end costs nothing
  * sockets {to}
- *                                        sockets {listeners, ticket-keys, unhealthy, applications}, and the descriptors to
+ *                                        sockets {listeners, ticket-keys, applications}, and the descriptors to
  *                                        the Unix socket "to"
  * release {}
  *                                        leaves the cluster; closes the cluster port, the admin address and its files;

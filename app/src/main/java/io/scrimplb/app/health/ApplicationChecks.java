@@ -71,7 +71,7 @@ public final class ApplicationChecks implements AutoCloseable {
         HealthSpec health = upstream.health();
         Optional<HealthCheckSpec> check = health.check()
                 .map(wanted -> wanted.interval().compareTo(MAX_INTERVAL) <= 0 ? wanted : wanted.every(MAX_INTERVAL));
-        return upstream.with(new HealthSpec(check, health.maxEjectedPercent(), health.slowStart()));
+        return upstream.with(health.with(check));
     }
 
     @Override

@@ -65,7 +65,7 @@ public record ApplicationStatus(
         boolean stopped = plan.versions().size() > 1
                 && judged.stream()
                         .filter(endpoint -> !plan.split().waits(version(endpoint)))
-                        .allMatch(endpoint -> !Set.of(EndpointFact.WAITING)
+                        .allMatch(endpoint -> !Set.of(EndpointFact.WAITING, EndpointFact.UNCHECKED)
                                 .containsAll(endpoint.facts().keySet()));
         if (!stopped) {
             return rollout;

@@ -135,7 +135,7 @@ record Offer(
     /**
      * How requests are distributed and forwarded.
      *
-     * @param weight share of requests, 1 to 1000; of a child, the sum of those behind it
+     * @param weight share of requests, 0 to 1000; of a child, the sum of those behind it
      * @param compatibleWith further versions beside which its version may serve
      * @param connection how to connect to its endpoints
      * @param settings how to treat its requests; empty if its endpoints are left out because that is not known

@@ -38,7 +38,7 @@ final class OfferValidator {
     /** Names listed in one message; the others are only counted. */
     private static final int MAX_LISTED = 3;
 
-    private static final int MIN_WEIGHT = 1;
+    private static final int MIN_WEIGHT = 0;
     static final int MAX_WEIGHT = 1_000;
     private static final Pattern NAME = Pattern.compile("[A-Za-z0-9._-]{1,64}");
     private static final int MAX_DOMAIN_LENGTH = 253;

@@ -21,6 +21,7 @@ import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -227,10 +228,11 @@ final class SpecDerivation {
                                     + " out: give the application another port"));
                     continue;
                 }
+                int weight = decisions.weight(application.name(), offer, endpoint);
                 endpoints.add(new EndpointSpec(
                         offer.source(),
                         endpoint,
-                        (int) Math.max(1, Math.round(scale * decisions.weight(application.name(), offer, endpoint))),
+                        weight == 0 ? 0 : (int) Math.max(1, Math.round(scale * weight)),
                         suspected.contains(offer.source())
                                 || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
@@ -273,10 +275,28 @@ final class SpecDerivation {
                 settings.balance(),
                 endpoints,
                 terms.toSpec(protocol, domain),
-                health(checked(application, settings.health()), protocol, domain),
+                health(checked(application, settings.health()), protocol)
+                        .with(decisive.map(offer -> site(offer.routes(), listeners))
+                                .orElse(SiteSpec.UNKNOWN)),
                 settings.queue(),
                 filters,
                 application.plan().split());
+    }
+
+    private static SiteSpec site(RouteSet routes, Map<Integer, ListenerSpec> listeners) {
+        boolean secure = listeners.get(routes.port()) instanceof HttpListenerSpec http && http.tls();
+        return new SiteSpec(checkedHost(routes.hosts()), routes.port(), secure);
+    }
+
+    /** The first exact domain, or else a name that the first wildcard covers. */
+    static Optional<String> checkedHost(Collection<String> domains) {
+        return domains.stream()
+                .filter(host -> !host.startsWith("*") && !host.startsWith("["))
+                .findFirst()
+                .or(() -> domains.stream()
+                        .filter(host -> host.startsWith("*."))
+                        .findFirst()
+                        .map(host -> "www" + host.substring(1)));
     }
 
     private static ChildSpec child(Branch branch) {
@@ -300,24 +320,21 @@ final class SpecDerivation {
     private static HealthSpec checked(RegisteredApplication application, HealthSpec wanted) {
         boolean needed = wanted.check().isEmpty()
                 && application.offersInUse().stream().anyMatch(offer -> LeasedApplication.isId(offer.source()));
-        return needed ? new HealthSpec(CONNECT, wanted.maxEjectedPercent(), wanted.slowStart()) : wanted;
+        return needed ? wanted.with(CONNECT) : wanted;
     }
 
     /** Applications that do not speak HTTP with the load balancer get checks without a request. */
-    static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol, Optional<String> host) {
+    static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol) {
         boolean http = protocol != ApplicationProtocol.TCP && protocol != ApplicationProtocol.TLS;
-        return new HealthSpec(
-                wanted.check()
-                        .map(check -> new HealthCheckSpec(
-                                http ? check.path() : Optional.empty(),
-                                host,
-                                check.expected(),
-                                check.interval(),
-                                check.timeout(),
-                                check.up(),
-                                check.down())),
-                wanted.maxEjectedPercent(),
-                wanted.slowStart());
+        return wanted.with(wanted.check()
+                .map(check -> new HealthCheckSpec(
+                        http ? check.path() : Optional.empty(),
+                        check.host(),
+                        check.expected(),
+                        check.interval(),
+                        check.timeout(),
+                        check.up(),
+                        check.down())));
     }
 
     /**

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param domains lower case; empty means any host
  * @param paths path prefixes, each starting with {@code /}; empty means {@code /}
  * @param version free text, null if not given
- * @param weight share of each address, 1 to 1000
+ * @param weight share of each address, 0 to 1000
  * @param options how to connect to its endpoints, and further settings
  */
 public record StaticApplication(

@@ -54,7 +54,7 @@ final class EndpointProblems {
             case UNREACHABLE -> "start the application there, or let it listen on that address";
             case HANDSHAKE -> "check its certificate and backend-tls";
             case SILENT -> "restart the application there";
-            case ERRORS, SLOW -> "look at the application's log there";
+            case ERRORS, CLOSING -> "look at the application's log there";
         };
     }
 }

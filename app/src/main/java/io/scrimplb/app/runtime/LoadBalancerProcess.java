@@ -38,6 +38,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     /** The same if the one before was not ready either, for example because a port was taken: time to find the backends. */
     private static final Duration FINDING_BACKENDS = Duration.ofSeconds(3);
 
+    /** The default time limit of a health check is 2 s. */
+    private static final Duration FIRST_CHECKS = Duration.ofMillis(2_500);
+
     /** Settings with which the proxy uses epoll if it can. */
     private static final Set<ProxyOptions.Transport> EPOLL =
             EnumSet.of(ProxyOptions.Transport.AUTO, ProxyOptions.Transport.EPOLL);
@@ -162,7 +165,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                 if (before.wasReady() && !obstacles.isEmpty()) {
                     throw failure("the new process does not get ready: " + String.join("; ", obstacles));
                 }
-                UnhealthyEndpoints.checkAgain(next.proxy().healthChecks(), inheritance.unhealthy());
+                awaitFirstChecks(next);
             }
             next.proxy().handover().accept();
             if (!before.hasEnded()) {
@@ -176,6 +179,14 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             next.drain();
             next.close();
             throw e;
+        }
+    }
+
+    /** The load balancer before this one serves meanwhile, so no client has to wait for a check. */
+    private static void awaitFirstChecks(LoadBalancer next) {
+        long start = System.nanoTime();
+        while (!next.proxy().healthChecks().areAllChecked() && System.nanoTime() - start < FIRST_CHECKS.toNanos()) {
+            LockSupport.parkNanos(POLL_NANOS);
         }
     }
 
@@ -233,7 +244,6 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         return new Inheritance(
                 proxy.handover().offer(),
                 proxy.handover().ticketKeys(),
-                UnhealthyEndpoints.of(proxy.unhealthy()),
                 running.status().registry().served());
     }
 
@@ -290,7 +300,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         try {
             // Meanwhile clients are served with the last routes.
             awaitReady(next, inheritance.applications(), GETTING_READY, lifecycle::isOver);
-            UnhealthyEndpoints.checkAgain(next.proxy().healthChecks(), inheritance.unhealthy());
+            awaitFirstChecks(next);
             done = lifecycle.continueWith(next);
         } finally {
             if (!done) {

@@ -201,7 +201,8 @@ final class ApplicationDefaultsTest {
     /** Otherwise the status would not say that backends announce different values. */
     @Test
     void everySettingCanBeCompared() {
-        ApplicationSettings other = read("{" + ALL + ", \"rollout\": {\"gate\": false}}");
+        ApplicationSettings other = read("{" + ALL + ", \"rollout\": {\"gate\": false}, \"retry-timeout\": \"1s\","
+                + " \"sticky-cookie\": {\"name\": \"lb\"}}");
 
         assertThat(BUILT_IN.differences(other)).containsExactlyInAnyOrderElementsOf(names(SettingsSchema.DEFAULTS));
     }

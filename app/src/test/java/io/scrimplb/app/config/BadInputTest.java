@@ -219,7 +219,7 @@ class BadInputTest {
                                 + " *.example.com, not \"http://a\"; leave out scheme, port and path"),
                 arguments(
                         app("\"weight\": 1001"),
-                        "1:85 backend-config.applications[0].weight: must be a number from 1 to 1000, not \"1001\""),
+                        "1:85 backend-config.applications[0].weight: must be a number from 0 to 1000, not \"1001\""),
                 arguments(
                         app("\"resources\": {\"cpu\": 0}"),
                         "1:96 backend-config.applications[0].resources.cpu: must be a number of cores above 0, such as"

@@ -4,10 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.balance.EndpointTokens;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.CookieSpec;
 import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.RequestCost;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -75,6 +78,22 @@ final class BalanceSchemaTest {
                         .orElseThrow()
                         .balance())
                 .isEqualTo(new BalancePolicy.Sticky(BalancePolicy.ROUND_ROBIN));
+    }
+
+    @Test
+    void anApplicationSetsItsCookieTheHostOfItsChecksAndRetries() {
+        ApplicationSettings settings =
+                ApplicationDefaults.BUILT_IN.with("""
+                        {"sticky": true, "health": {"host": "inner.test"}, "retry-timeout": "2s",
+                         "sticky-cookie": {"name": "lb", "path": "/shop", "domain": "a.test", "max-age": "1h",
+                                           "same-site": "none", "http-only": false}}""", refusal -> {}).orElseThrow();
+
+        CookieSpec cookie = ((BalancePolicy.Sticky) settings.balance()).cookie();
+        assertThat(EndpointTokens.OPEN.cookieOf("shop", cookie) + cookie.attributes())
+                .isEqualTo("lb; Path=/shop; Domain=a.test; Max-Age=3600; SameSite=None");
+        assertThat(cookie.isSecure(false)).isTrue();
+        assertThat(settings.health().check().orElseThrow().host()).contains("inner.test");
+        assertThat(settings.health().retryTimeout()).contains(Duration.ofSeconds(2));
     }
 
     @Test

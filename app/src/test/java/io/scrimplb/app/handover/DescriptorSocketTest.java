@@ -17,7 +17,6 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -87,7 +86,7 @@ class DescriptorSocketTest {
         InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 80);
         List<Integer> many = Collections.nCopies(500, pipe[0].intValue());
 
-        Inheritance copy = new Inheritance(Map.of(address, many), List.of(), Set.of(), 0).copy(state);
+        Inheritance copy = new Inheritance(Map.of(address, many), List.of(), 0).copy(state);
 
         assertThat(copy.sockets().get(address)).hasSize(500).doesNotHaveDuplicates();
         for (int descriptor : copy.sockets().get(address)) {

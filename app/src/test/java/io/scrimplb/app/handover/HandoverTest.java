@@ -82,11 +82,7 @@ class HandoverTest {
 
         @Override
         public Inheritance offer() {
-            return new Inheritance(
-                    Map.of(ADDRESS, List.of(pipe[0].intValue())),
-                    List.of(new byte[] {1, 2}),
-                    Set.of("web 10.0.0.5:80"),
-                    7);
+            return new Inheritance(Map.of(ADDRESS, List.of(pipe[0].intValue())), List.of(new byte[] {1, 2}), 7);
         }
 
         @Override
@@ -131,7 +127,7 @@ class HandoverTest {
             Inheritance inherited = running.takeOver();
             assertThat(inherited.sockets().keySet()).containsExactly(ADDRESS);
             assertThat(inherited.ticketKeys()).containsExactly(new byte[] {1, 2});
-            assertThat(inherited.unhealthy()).containsExactly("web 10.0.0.5:80");
+
             assertThat(inherited.applications()).isEqualTo(7);
             new FileDescriptor(inherited.sockets().get(ADDRESS).get(0)).close();
             awaitCalls("release");

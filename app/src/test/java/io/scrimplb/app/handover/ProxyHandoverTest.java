@@ -81,7 +81,7 @@ class ProxyHandoverTest {
 
     /** Takes over all sockets of a proxy, which goes on accepting. */
     private ProxyServer successor(ProxyServer of, int loops) throws IOException {
-        Inheritance copy = new Inheritance(of.handover().offer(), of.handover().ticketKeys(), Set.of(), 0).copy(state);
+        Inheritance copy = new Inheritance(of.handover().offer(), of.handover().ticketKeys(), 0).copy(state);
         ProxyServer next = proxy(loops);
         next.handover().inherit(copy.sockets(), copy.ticketKeys());
         return next;

@@ -159,7 +159,6 @@ class ChaosIT {
                         VISITORS + SESSIONS,
                         () -> members.remove("lb two").kill(),
                         () -> startBalancer("two")),
-                // After the load balancers have started anew: they avoid an endpoint that was slow a moment ago.
                 new Fault(
                         "SIGSTOP of a backend and its application",
                         VISITORS,

@@ -96,7 +96,7 @@ class FailureIT {
     @Test
     void aCleanEndFailsNoRequestOfASteadyLoad() throws Exception {
         Site site = new Site(rig, directory);
-        Site.Balancer balancer = site.roundRobinBalancer();
+        Site.Balancer balancer = site.balancer();
         TestEndpoint staying = rig.closing(TestEndpoint.named("staying"));
         TestEndpoint leaving = rig.closing(TestEndpoint.named("leaving"));
         int port = Ports.listen();

@@ -41,7 +41,7 @@ class ServerUpdateIT {
     @Test
     void applicationsAreStoppedAfterADrainWithoutALostRequest() throws Exception {
         Site site = new Site(rig, directory);
-        Site.Balancer balancer = site.roundRobinBalancer();
+        Site.Balancer balancer = site.balancer();
         port = Ports.listen();
         Server first = server(site, "first");
         Server second = server(site, "second");

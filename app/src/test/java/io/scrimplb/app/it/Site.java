@@ -83,14 +83,6 @@ final class Site {
         return balancer(config -> {});
     }
 
-    /**
-     * For a test that needs requests at every endpoint. The default policy avoids an endpoint for many seconds after one slow
-     * response, and the first response of a JVM often is slow.
-     */
-    Balancer roundRobinBalancer() throws IOException {
-        return balancer(config -> config.putObject("load-balancer-config").put("balance", "round-robin"));
-    }
-
     Balancer balancer(Consumer<ObjectNode> change, String... jvm) throws IOException {
         int adminPort = Ports.any();
         ObjectNode config = member(adminPort);

@@ -16,6 +16,7 @@ import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +60,7 @@ final class RegistrySettingsTest {
 
         assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
         assertThat(check().path()).contains("/up");
-        assertThat(check().host()).contains("shop.test");
+        assertThat(upstream().health().site()).isEqualTo(new SiteSpec(Optional.of("shop.test"), 8443, false));
         assertThat(cluster.problems()).isEmpty();
     }
 
@@ -94,7 +95,7 @@ final class RegistrySettingsTest {
                 shop(ApplicationProtocol.HTTP, "{\"queue-size\":\"1000000\"}"));
 
         assertThat(upstream().queue()).isEqualTo(QueueSpec.DEFAULT);
-        assertThat(upstream().health()).isEqualTo(HealthSpec.DEFAULT);
+        assertThat(upstream().health().with(SiteSpec.UNKNOWN)).isEqualTo(HealthSpec.DEFAULT);
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()

@@ -53,8 +53,8 @@ public final class ApplicationRules {
             return Optional.of(
                     "application-port " + application.applicationPort() + " is not between 1 and " + MAX_PORT);
         }
-        if (application.weight() < 1 || application.weight() > MAX_WEIGHT) {
-            return Optional.of("weight " + application.weight() + " is not between 1 and " + MAX_WEIGHT);
+        if (application.weight() < 0 || application.weight() > MAX_WEIGHT) {
+            return Optional.of("weight " + application.weight() + " is not between 0 and " + MAX_WEIGHT);
         }
         Optional<String> domains = brokenDomains(application.domains());
         if (domains.isPresent()) {
@@ -83,7 +83,7 @@ public final class ApplicationRules {
         }
         boolean counted = branch.endpoints() >= 1
                 && branch.endpoints() <= Branch.MAX_ENDPOINTS
-                && branch.weight() >= 1
+                && branch.weight() >= 0
                 && branch.weight() <= Branch.MAX_WEIGHT;
         return counted ? Optional.empty() : Optional.of("the endpoints or the weight of its branch are out of range");
     }

@@ -360,7 +360,7 @@ class WireCodecTest {
                 "{\"name\":\"a\",\"application-port\":80}",
                 "{\"name\":\"a\",\"application-port\":80,\"protocol\":\"HTTP\"}",
                 "{\"name\":\"a\",\"application-port\":80,\"protocol\":\"http\",\"listen-port\":0}",
-                "{\"name\":\"a\",\"application-port\":80,\"protocol\":\"http\",\"weight\":0}",
+                "{\"name\":\"a\",\"application-port\":80,\"protocol\":\"http\",\"weight\":-1}",
                 "{\"name\":\"a\",\"application-port\":80,\"protocol\":\"http\",\"weight\":1001}",
                 "{\"name\":\"a\",\"application-port\":80,\"protocol\":\"http\",\"domains\":\"a.b\"}",
                 "{\"name\":\"a\",\"application-port\":80,\"protocol\":\"http\",\"domains\":[7]}",

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 public interface Balancer {
     /**
      * Chooses an endpoint that the pick does not exclude; null if none is left. Takes one that is not {@linkplain Endpoint#fit fit}
-     * only if there is no other. Must not block or allocate.
+     * only if there is no other, or for a {@link #session}. Must not block or allocate.
      */
     @Nullable
     Endpoint pick(Pick pick);
@@ -41,8 +41,21 @@ public interface Balancer {
         return false;
     }
 
-    /** Whether the request belongs to a session at one of the balancer's endpoints. */
-    default boolean hasSession(Pick pick) {
+    /** Whether each client belongs to one of several versions that serve side by side. */
+    default boolean dividesClients() {
+        return false;
+    }
+
+    /**
+     * The endpoint that the request belongs to by its cookie or key. It gets the request whatever is guessed about it, and the request waits
+     * while it is full. Null if there is none, or if it has stopped or was tried.
+     */
+    default @Nullable Endpoint session(Pick pick) {
+        return null;
+    }
+
+    /** Whether the request's cookie names one of the balancer's endpoints. */
+    default boolean knowsCookie(Pick pick) {
         return false;
     }
 
@@ -94,8 +107,13 @@ public interface Balancer {
      *     the first request
      * @param tokens names of endpoints in cookies
      */
-    static Balancer compile(
-            BalancePolicy policy, List<Endpoint> endpoints, AtomicInteger cursor, EndpointTokens tokens) {
+    static Balancer compile(BalancePolicy policy, List<Endpoint> all, AtomicInteger cursor, EndpointTokens tokens) {
+        if (policy instanceof BalancePolicy.Sticky sticky) {
+            return new StickyBalancer(all, compile(sticky.first(), all, cursor, tokens), tokens, sticky.cookie());
+        }
+        // Only a cookie leads to an endpoint with weight 0.
+        List<Endpoint> endpoints =
+                all.stream().filter(endpoint -> endpoint.weight() > 0).toList();
         if (policy instanceof BalancePolicy.RoundRobin) {
             return new RoundRobinBalancer(endpoints, cursor);
         }
@@ -106,7 +124,7 @@ public interface Balancer {
             return new LeastConnectionsBalancer(endpoints);
         }
         if (policy instanceof BalancePolicy.TwoChoices) {
-            return new TwoChoicesBalancer(endpoints);
+            return new TwoChoicesBalancer(endpoints, cursor);
         }
         if (policy instanceof BalancePolicy.Latency) {
             return new LatencyBalancer(endpoints);
@@ -114,9 +132,7 @@ public interface Balancer {
         if (policy instanceof BalancePolicy.Hash hash) {
             return new HashBalancer(endpoints, hash.key(), cursor);
         }
-        if (policy instanceof BalancePolicy.Sticky sticky) {
-            return new StickyBalancer(endpoints, compile(sticky.first(), endpoints, cursor, tokens), tokens);
-        }
+
         if (policy instanceof BalancePolicy.DominantResource drf) {
             return new DominantResourceBalancer(endpoints, drf.costs());
         }

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.balance;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
+import io.scrimplb.proxy.spec.CookieSpec;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.Arrays;
@@ -39,8 +40,9 @@ public final class EndpointTokens {
     }
 
     /** Name of the cookie at this level. Each level of a tree chooses for itself, so each needs a cookie of its own. */
-    public String cookieOf(String application) {
-        return levelsBelow == 0 ? cookie(application) : cookie(application) + '~' + levelsBelow;
+    public String cookieOf(String application, CookieSpec spec) {
+        String name = spec.name().orElse(cookie(application));
+        return levelsBelow == 0 ? name : name + '~' + levelsBelow;
     }
 
     /** Name of the cookie that contains the name of an application's endpoint. */

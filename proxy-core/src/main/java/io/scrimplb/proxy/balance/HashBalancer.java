@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests with the same key to the same endpoint, by a {@link MaglevTable}. The table depends only on the addresses and weights,
- * so all load balancers choose the same, also after a restart. Keys of an endpoint that cannot be used are spread over the others.
+ * so all load balancers choose the same, also after a restart. Keys of an endpoint that has stopped are spread over the others.
  * Requests without a key are spread at random.
  */
 final class HashBalancer implements Balancer {
@@ -62,7 +62,27 @@ final class HashBalancer implements Balancer {
     }
 
     @Override
+    public @Nullable Endpoint session(Pick pick) {
+        if (!pick.hasKey() || endpoints.length == 0 || pick.tried() > 0) {
+            return null;
+        }
+        long hash = pick.keyOrRandom();
+        for (int i = 0; i < PLACES; i++) {
+            Endpoint owner = endpoints[endpoints.length == 1 ? 0 : table().owner(hash)];
+            if (pick.staysAt(owner)) {
+                return owner;
+            }
+            hash = HashOf.mix(hash);
+        }
+        return null;
+    }
+
+    @Override
     public @Nullable Endpoint pick(Pick pick) {
+        Endpoint own = session(pick);
+        if (own != null) {
+            return pick.isFull(own) ? null : own;
+        }
         if (endpoints.length > 1) {
             MaglevTable owners = table();
             long hash = pick.keyOrRandom();

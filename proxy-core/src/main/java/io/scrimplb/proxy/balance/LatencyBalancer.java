@@ -16,7 +16,7 @@ final class LatencyBalancer implements Balancer {
 
     LatencyBalancer(List<Endpoint> endpoints) {
         this.endpoints = endpoints.toArray(new Endpoint[0]);
-        this.wait = new ExpectedWait(endpoints);
+        this.wait = new ExpectedWait(endpoints, ExpectedWait.LEAST_NANOS);
     }
 
     @Override

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.endpoint.ExpectedUse;
 import io.scrimplb.proxy.endpoint.SlowStart;
+import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.spec.RequestCost;
 import java.util.Arrays;
 import java.util.concurrent.ThreadLocalRandom;
@@ -14,8 +15,18 @@ import org.jspecify.annotations.Nullable;
  * tests can repeat a run. Belongs to one event loop. Used again for the next request.
  */
 public final class Pick {
-    /** The best {@link #standing}. */
-    public static final int FIT = 2;
+    /** The best {@link #standing}: nothing speaks against the endpoint. */
+    public static final int FIT = 4;
+
+    /** It is better avoided, but no health check speaks against it. */
+    public static final int DOUBTED = 3;
+
+    private static final int UNCHECKED = 2;
+
+    /** It fails its health checks, but accepts connections as far as is known. */
+    public static final int UNHEALTHY = 1;
+
+    public static final int UNREACHABLE = 0;
 
     private static final double UNIT = 0x1.0p-53;
 
@@ -25,6 +36,7 @@ public final class Pick {
     private long nowNanos;
     private long random;
     private boolean keyed;
+    private boolean sessionLost;
     private long key;
     private @Nullable String token;
     private @Nullable RequestCost cost;
@@ -48,19 +60,31 @@ public final class Pick {
     }
 
     /**
-     * How good an endpoint is for the request. Policies only use those with the best standing: {@link #FIT} if nothing speaks against it, 1 if
-     * it accepts connections as far as is known, 0 if it does not, and -1 if it must not be chosen.
+     * How good an endpoint is for the request. Policies only use those with the best standing. From {@link #FIT} down to {@link
+     * #UNREACHABLE}, and -1 if it must not be chosen.
      */
     public int standing(Endpoint endpoint) {
         if (excludes(endpoint)) {
             return -1;
         }
-        return endpoint.fit() ? FIT : endpoint.state().health().ejection().isUnreachable() ? 0 : 1;
+        EndpointHealth health = endpoint.state().health();
+        if (health.fit()) {
+            return FIT;
+        }
+        if (health.ejection().isUnreachable() && !health.ejection().isBusy(nowNanos)) {
+            return UNREACHABLE;
+        }
+        return health.isUnhealthy() ? UNHEALTHY : health.isUnchecked() ? UNCHECKED : DOUBTED;
     }
 
     /** Whether only other requests keep the endpoint from taking this one. */
     public boolean awaits(Endpoint endpoint) {
-        return isFull(endpoint) && endpoint.fit() && !wasTried(endpoint);
+        return isFull(endpoint) && endpoint.fit() && endpoint.weight() > 0 && !wasTried(endpoint);
+    }
+
+    /** Whether a request whose session is at the endpoint has to go there, or to wait for it. */
+    boolean staysAt(Endpoint endpoint) {
+        return !endpoint.state().health().hasStopped(nowNanos) && !wasTried(endpoint) && admits(endpoint);
     }
 
     /** Whether the endpoint has as many requests in flight as it may have. */
@@ -107,6 +131,16 @@ public final class Pick {
         tried[triedCount++] = endpoint;
     }
 
+    /** Takes an endpoint out of those that were tried. */
+    public void allow(Endpoint endpoint) {
+        for (int i = 0; i < triedCount; i++) {
+            if (tried[i] == endpoint) {
+                tried[i] = tried[triedCount - 1];
+                keepTried(triedCount - 1);
+            }
+        }
+    }
+
     /** Number of endpoints that were tried. */
     public int tried() {
         return triedCount;
@@ -138,6 +172,7 @@ public final class Pick {
         keepTried(0);
         maxInFlight = Integer.MAX_VALUE;
         keyed = false;
+        sessionLost = false;
         token = null;
         cost = null;
         percentile = -1;
@@ -145,7 +180,8 @@ public final class Pick {
         only = null;
     }
 
-    long nowNanos() {
+    /** The time of the choice, as {@link System#nanoTime()}. */
+    public long nowNanos() {
         return nowNanos;
     }
 
@@ -153,6 +189,19 @@ public final class Pick {
     void key(long hash) {
         key = hash;
         keyed = true;
+    }
+
+    /** No connection could be made to the endpoint of the client's session. */
+    public void loseSession() {
+        sessionLost = true;
+    }
+
+    boolean isSessionLost() {
+        return sessionLost;
+    }
+
+    boolean hasKey() {
+        return keyed;
     }
 
     long keyOrRandom() {
@@ -225,8 +274,8 @@ public final class Pick {
             return false;
         }
         SlowStart start = endpoint.state().slowStart();
-        // The same key always belongs to the same part of the share, so it changes its endpoint only once.
-        return start == null || start.share(nowNanos) > (keyed ? HashOf.mix(key) >>> 11 : next() >>> 11) * UNIT;
+        // A key would move twice: away from its old endpoint, and later to the new one.
+        return start == null || keyed || start.share(nowNanos) > (next() >>> 11) * UNIT;
     }
 
     /** A random number from 0 to {@code bound - 1}. */

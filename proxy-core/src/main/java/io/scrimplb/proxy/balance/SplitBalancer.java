@@ -178,7 +178,7 @@ final class SplitBalancer implements Balancer {
         if (best != null && best.fit()) {
             return best;
         }
-        if (own != null && (divides || own.balancer().hasSession(pick)) && own.isOnlyFull(pick)) {
+        if (own != null && (own.balancer().session(pick) != null || (divides && own.isOnlyFull(pick)))) {
             // It is better to wait than to change sides.
             return best;
         }
@@ -189,6 +189,39 @@ final class SplitBalancer implements Balancer {
         }
         Group standIn = standIn(pick.nowNanos());
         return standIn == null ? best : better(best, standIn.balancer().pick(pick), pick);
+    }
+
+    @Override
+    public @Nullable Endpoint session(Pick pick) {
+        if (!reader.binds()) {
+            return null;
+        }
+        if (pick.isVersionChosen()) {
+            Endpoint own = session(serving, pick);
+            return own == null ? session(waiting, pick) : own;
+        }
+        Balancer asked = pick.version() == null ? null : pinned.get(pick.version());
+        if (asked != null) {
+            return asked.session(pick);
+        }
+        Group standIn = standIn(pick.nowNanos());
+        Group own = standIn == null ? groupOf(pick) : standIn;
+        return own == null ? null : own.balancer().session(pick);
+    }
+
+    private static @Nullable Endpoint session(Group[] groups, Pick pick) {
+        for (Group group : groups) {
+            Endpoint found = group.balancer().session(pick);
+            if (found != null) {
+                return found;
+            }
+        }
+        return null;
+    }
+
+    @Override
+    public boolean dividesClients() {
+        return divides;
     }
 
     private static @Nullable Endpoint first(Group[] groups, Pick pick) {
@@ -204,7 +237,7 @@ final class SplitBalancer implements Balancer {
     /** Null if all groups wait. */
     private @Nullable Group groupOf(Pick pick) {
         for (Group group : serving) {
-            if (group.balancer().hasSession(pick)) {
+            if (group.balancer().knowsCookie(pick)) {
                 return group;
             }
         }

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.balance;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.spec.CookieSpec;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,22 +9,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps a client on its endpoint by a cookie, which contains the endpoint's {@linkplain EndpointTokens name}. Needs no table of clients, so
- * it works across load balancers and restarts. Another policy chooses for new clients, and when the endpoint cannot be used any more.
+ * it works across load balancers and restarts. Another policy chooses for new clients, and when the endpoint has stopped.
  */
 final class StickyBalancer implements Balancer {
     private final Balancer first;
     private final String cookie;
+    private final String attributes;
     private final Map<String, Endpoint> byToken;
     private final Map<Endpoint, String> tokens;
 
     /** @param first balancer for the same endpoints */
-    StickyBalancer(List<Endpoint> endpoints, Balancer first, EndpointTokens naming) {
+    StickyBalancer(List<Endpoint> endpoints, Balancer first, EndpointTokens naming, CookieSpec spec) {
+        this.attributes = spec.attributes();
         this.first = first;
         this.byToken = new HashMap<>();
         this.tokens = new HashMap<>();
         this.cookie = endpoints.isEmpty()
                 ? ""
-                : naming.cookieOf(endpoints.get(0).key().upstream());
+                : naming.cookieOf(endpoints.get(0).key().upstream(), spec);
         for (Endpoint endpoint : endpoints) {
             String token = naming.of(endpoint.key());
             byToken.put(token, endpoint);
@@ -34,6 +37,7 @@ final class StickyBalancer implements Balancer {
     private StickyBalancer(StickyBalancer other) {
         first = other.first.copy();
         cookie = other.cookie;
+        attributes = other.attributes;
         byToken = other.byToken;
         tokens = other.tokens;
     }
@@ -59,30 +63,43 @@ final class StickyBalancer implements Balancer {
         first.read(request, pick);
     }
 
+    private @Nullable Endpoint named(Pick pick) {
+        String token = pick.token();
+        return token == null ? null : byToken.get(token);
+    }
+
+    @Override
+    public @Nullable Endpoint session(Pick pick) {
+        Endpoint bound = named(pick);
+        return bound != null && pick.staysAt(bound) ? bound : first.session(pick);
+    }
+
     @Override
     public @Nullable Endpoint pick(Pick pick) {
-        String token = pick.token();
-        Endpoint bound = token == null ? null : byToken.get(token);
-        if (bound != null && pick.awaits(bound)) {
-            // The client's session is there, so it is better to wait.
-            return null;
-        }
-        if (bound == null || pick.excludes(bound)) {
-            return first.pick(pick);
-        }
-        if (bound.fit()) {
-            return bound;
+        Endpoint bound = named(pick);
+        if (bound != null && pick.staysAt(bound)) {
+            return pick.isFull(bound) ? null : bound;
         }
         Endpoint other = first.pick(pick);
-        return other == null || !other.fit() ? bound : other;
+        if (bound == null || pick.excludes(bound)) {
+            return other;
+        }
+        return other == null || pick.standing(other) <= pick.standing(bound) ? bound : other;
     }
 
     @Override
     public @Nullable String setCookie(Endpoint answering, Pick pick) {
         String token = tokens.get(answering);
-        return token == null || token.equals(pick.token())
-                ? null
-                : cookie + '=' + token + "; Path=/; HttpOnly; SameSite=Lax";
+        if (token == null || token.equals(pick.token())) {
+            return null;
+        }
+        // One request that was repeated elsewhere does not end the session.
+        Endpoint bound = named(pick);
+        boolean lasts = bound != null
+                && !pick.isSessionLost()
+                && pick.admits(bound)
+                && !bound.state().health().hasStopped(pick.nowNanos());
+        return lasts ? null : cookie + '=' + token + attributes;
     }
 
     @Override
@@ -91,8 +108,7 @@ final class StickyBalancer implements Balancer {
     }
 
     @Override
-    public boolean hasSession(Pick pick) {
-        String token = pick.token();
-        return token != null && byToken.containsKey(token);
+    public boolean knowsCookie(Pick pick) {
+        return named(pick) != null;
     }
 }

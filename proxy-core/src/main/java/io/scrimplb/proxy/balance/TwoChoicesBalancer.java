@@ -2,38 +2,50 @@ package io.scrimplb.proxy.balance;
 
 import io.scrimplb.proxy.endpoint.Endpoint;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Draws two endpoints at random and takes the one that will probably answer sooner (Mitzenmacher, "The Power of Two Choices in
+ * Compares two endpoints and takes the one that will probably answer sooner (Mitzenmacher, "The Power of Two Choices in
  * Randomized Load Balancing", IEEE TPDS 12(10), 2001). The estimate is that of {@link ExpectedWait}.
  *
- * <p>The first one is drawn by weight, and the second one only wins if it is clearly better. So the weights decide as long as all
- * endpoints do equally well.
+ * <p>The first one is next in turn, and a random second one only wins if it is clearly better. So the weights decide as long as all
+ * endpoints do equally well, even over a few requests.
  */
 final class TwoChoicesBalancer implements Balancer {
-    private final WeightedDraw draw;
+    /** Equal endpoints differ by less, with a cold cache or a pause for garbage collection. */
+    private static final long NOTICEABLE_NANOS = 10_000_000;
+
+    private final Endpoint[] endpoints;
+    private final Balancer turns;
     private final ExpectedWait wait;
 
-    TwoChoicesBalancer(List<Endpoint> endpoints) {
-        this.draw = new WeightedDraw(endpoints);
-        this.wait = new ExpectedWait(endpoints);
+    TwoChoicesBalancer(List<Endpoint> endpoints, AtomicInteger cursor) {
+        this(endpoints, new RoundRobinBalancer(endpoints, cursor));
+    }
+
+    private TwoChoicesBalancer(List<Endpoint> endpoints, Balancer turns) {
+        this.endpoints = endpoints.toArray(new Endpoint[0]);
+        this.turns = turns;
+        this.wait = new ExpectedWait(endpoints, NOTICEABLE_NANOS);
+    }
+
+    @Override
+    public Balancer copy() {
+        return new TwoChoicesBalancer(List.of(endpoints), turns.copy());
     }
 
     @Override
     public @Nullable Endpoint pick(Pick pick) {
-        Endpoint[] all = draw.endpoints();
-        if (all.length < 2) {
-            return all.length == 0 || pick.excludes(all[0]) ? null : all[0];
+        if (endpoints.length < 2) {
+            return endpoints.length == 0 || pick.excludes(endpoints[0]) ? null : endpoints[0];
         }
-        Endpoint first = draw.next(pick);
-        Endpoint second = another(all, first, pick);
-        boolean firstSuits = pick.suits(first);
-        boolean secondSuits = pick.suits(second);
-        if (firstSuits && secondSuits) {
-            return wait.compare(second, first, pick.nowNanos()) < 0 ? second : first;
+        Endpoint first = turns.pick(pick);
+        if (first == null) {
+            return null;
         }
-        return firstSuits ? first : secondSuits ? second : Candidates.leastLoaded(all, pick);
+        Endpoint second = another(endpoints, first, pick);
+        return wait.compare(second, first, pick.nowNanos()) < 0 && pick.suits(second) ? second : first;
     }
 
     @Override

@@ -16,6 +16,8 @@ public record CheckResult(Kind kind, String reason) {
     public enum Kind {
         PASSED,
         FAILED,
+        /** No answer in time. The endpoint may just be busy. */
+        LATE,
         /** Nothing listens at that address. */
         REFUSED,
         /** Says nothing about the endpoint, because the fault is on this side. */

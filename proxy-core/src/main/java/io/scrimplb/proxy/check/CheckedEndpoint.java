@@ -3,7 +3,9 @@ package io.scrimplb.proxy.check;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.health.CheckSeries;
+import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.FailedCheck;
+import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.transport.Loop;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -34,6 +36,7 @@ final class CheckedEndpoint {
     private final Loop loop;
     private final CheckSeries series;
     private final EndpointKey key;
+    private final EndpointHealth health;
     private CheckTarget target;
 
     /** The target that was set last. Only {@link HealthChecks} uses it, under its lock. */
@@ -59,6 +62,7 @@ final class CheckedEndpoint {
     CheckedEndpoint(HealthChecks checks, Loop loop, CheckTarget target) {
         this.checks = checks;
         this.loop = loop;
+        this.health = target.endpoint().state().health();
         this.target = target;
         this.latest = target;
         this.series = new CheckSeries(new SplittableRandom(), checks.local());
@@ -87,16 +91,26 @@ final class CheckedEndpoint {
         return different;
     }
 
+    /** Forgets the results so far and checks as soon as possible. The endpoint is not fit until it has passed. */
     void start() {
-        plan(series.firstDelayNanos(target.check()));
+        if (stopped) {
+            return;
+        }
+        abort();
+        if (!checks.local()) {
+            health.requireCheck();
+            series.restart();
+        }
+        plan(checks.firstDelayNanos());
     }
 
-    /** Changes how to check. The results so far stay. */
+    /** Changes how to check. */
     void retarget(CheckTarget changed) {
-        boolean sameCheck = target.check().equals(changed.check());
+        boolean same = target.check().equals(changed.check())
+                && target.endpoint().version().equals(changed.endpoint().version());
         target = changed;
-        if (!sameCheck && request == null) {
-            plan(series.firstDelayNanos(changed.check()));
+        if (!same) {
+            start();
         }
     }
 
@@ -134,15 +148,19 @@ final class CheckedEndpoint {
     void stop() {
         stopped = true;
         cancel();
+        abort();
+        health.checked(null);
+        if (!series.healthy()) {
+            // Nobody will notice any more when it is well again.
+            checks.changed(new CheckChange(key, true, "", hinted));
+        }
+    }
+
+    private void abort() {
         HealthRequest running = request;
         request = null;
         if (running != null) {
             running.abort();
-        }
-        target.endpoint().state().health().checked(null);
-        if (!series.healthy()) {
-            // Nobody will notice any more when it is well again.
-            checks.changed(new CheckChange(key, true, "", hinted));
         }
     }
 
@@ -183,18 +201,38 @@ final class CheckedEndpoint {
         if (result.kind() != CheckResult.Kind.UNKNOWN) {
             boolean passed = result.kind() == CheckResult.Kind.PASSED;
             last = last.next(result, System.nanoTime());
-            if (series.add(passed, result.kind() == CheckResult.Kind.REFUSED, target.check())) {
+            if (series.add(outcome(result), target.check())) {
                 changed(passed, result.reason());
             }
             hinted &= !passed;
+        } else if (series.healthy() && checks.loops().dialer().lacksTunnel(key.address())) {
+            // Nobody knows what runs there when the tunnel is back.
+            health.requireCheck();
+            series.restart();
         }
         plan(Math.max(series.nextDelayNanos(target.check(), checks.isOwn(key)), checks.leastDelayNanos()));
         answered.forEach(one -> one.accept(last));
     }
 
+    private static Outcome outcome(CheckResult result) {
+        return switch (result.kind()) {
+            case PASSED -> Outcome.ANSWERED;
+            case REFUSED -> Outcome.REFUSED;
+            case LATE -> Outcome.TIMEOUT;
+            case FAILED -> Outcome.BAD_RESPONSE;
+            case UNKNOWN -> Outcome.ABANDONED;
+        };
+    }
+
     private void changed(boolean healthy, String reason) {
         Endpoint endpoint = target.endpoint();
-        endpoint.state().health().checked(healthy ? null : new FailedCheck(reason, Instant.now()));
+        boolean wasHealthy = health.failedCheck().isEmpty();
+        health.checked(healthy ? null : new FailedCheck(reason, Instant.now()));
+        // Requests may wait for the first result.
+        target.upstream().queue().wake(Integer.MAX_VALUE);
+        if (healthy == wasHealthy) {
+            return;
+        }
         String address = Endpoint.label(endpoint.address());
         if (healthy) {
             if (logged) {

@@ -1,7 +1,5 @@
 package io.scrimplb.proxy.check;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
-
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
@@ -12,8 +10,6 @@ import java.util.Arrays;
 
 /** Sends a health check by HTTP/1.1 and reads the head of the response. The body is skipped. */
 final class H1HealthHandler extends ChannelInboundHandlerAdapter {
-    /** Named in the access logs of applications. */
-    static final String USER_AGENT = "scrimp-health-check";
 
     private static final int MAX_HEAD_BYTES = 64 * 1024;
 
@@ -27,11 +23,9 @@ final class H1HealthHandler extends ChannelInboundHandlerAdapter {
     private long bodyBytes;
     private boolean answered;
 
-    H1HealthHandler(HealthRequest check, String host, String path) {
+    H1HealthHandler(HealthRequest check, byte[] request) {
         this.check = check;
-        this.request = ("GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nUser-Agent: " + USER_AGENT
-                        + "\r\nAccept: */*\r\nConnection: close\r\n\r\n")
-                .getBytes(US_ASCII);
+        this.request = request;
     }
 
     @Override

@@ -16,7 +16,9 @@ import io.netty.handler.codec.http2.Http2FrameReader;
 import io.netty.handler.codec.http2.Http2FrameWriter;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Locale;
 
 /** Sends a health check by HTTP/2 and reads the status of the response. The body is skipped. */
 final class H2HealthHandler extends ByteToMessageDecoder {
@@ -30,15 +32,28 @@ final class H2HealthHandler extends ByteToMessageDecoder {
             new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(true, MAX_HEAD_BYTES));
     private final Frames frames = new Frames();
 
-    /** @param secure whether the connection uses TLS */
-    H2HealthHandler(HealthRequest check, String host, String path, boolean secure) {
+    /**
+     * @param head the request in the form of HTTP/1.1
+     * @param secure whether the connection uses TLS
+     */
+    H2HealthHandler(HealthRequest check, byte[] head, String host, String path, boolean secure) {
         this.check = check;
         this.request = new DefaultHttp2Headers()
                 .method("GET")
                 .scheme(secure ? "https" : "http")
                 .authority(host)
-                .path(path)
-                .add("user-agent", H1HealthHandler.USER_AGENT);
+                .path(path);
+        new String(head, StandardCharsets.ISO_8859_1)
+                .lines()
+                .skip(1)
+                .filter(line -> !line.isEmpty())
+                .forEach(line -> {
+                    int colon = line.indexOf(':');
+                    String name = line.substring(0, colon).toLowerCase(Locale.ROOT);
+                    if (!name.equals("host") && !name.equals("connection")) {
+                        request.add(name, line.substring(colon + 1).strip());
+                    }
+                });
     }
 
     @Override

@@ -11,6 +11,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
@@ -30,7 +31,10 @@ public final class HealthChecks {
     private final EventLoops loops;
     private final boolean local;
     private final Map<EndpointState, CheckedEndpoint> checked = new IdentityHashMap<>();
-    private int nextLoop;
+
+    /** When the last first check is due, as {@link System#nanoTime()}. */
+    private final AtomicLong lastFirstNanos = new AtomicLong(System.nanoTime());
+
     private volatile long leastDelayNanos;
     private volatile Predicate<EndpointKey> share = endpoint -> true;
     private volatile Consumer<CheckChange> listener = change -> {};
@@ -43,15 +47,19 @@ public final class HealthChecks {
 
     /** Sets the endpoints to check. Those that are checked already keep their results. */
     public synchronized void follow(Collection<CheckTarget> targets) {
+        leastDelayNanos = leastDelayNanos(targets.size());
         Map<EndpointState, CheckedEndpoint> gone = new IdentityHashMap<>(checked);
         for (CheckTarget target : targets) {
             EndpointState state = target.endpoint().state();
             gone.remove(state);
             CheckedEndpoint present = checked.get(state);
             if (present == null) {
-                Loop loop = loops.loops().get(nextLoop++ % loops.loops().size());
+                // Always the same loop, so that the end of earlier checks comes before the start of these.
+                Loop loop = loops.loops()
+                        .get(Math.floorMod(state.hashCode(), loops.loops().size()));
                 CheckedEndpoint added = new CheckedEndpoint(this, loop, target);
                 checked.put(state, added);
+                state.health().checker(() -> loop.executor().execute(added::start));
                 loop.executor().execute(added::start);
             } else if (present.next(target)) {
                 present.loop().executor().execute(() -> present.retarget(target));
@@ -59,9 +67,22 @@ public final class HealthChecks {
         }
         gone.forEach((state, removed) -> {
             checked.remove(state);
+            state.health().checker(null);
             removed.loop().executor().execute(removed::stop);
         });
-        leastDelayNanos = leastDelayNanos(checked.size());
+    }
+
+    /** Time until the first check of an endpoint: none, unless others come before it at {@link #MAX_PER_SECOND}. */
+    long firstDelayNanos() {
+        long now = System.nanoTime();
+        return lastFirstNanos.updateAndGet(last ->
+                        now + Math.max(0, Math.min(leastDelayNanos, last - now + leastDelayNanos(1))))
+                - now;
+    }
+
+    /** Whether every endpoint has the result of its first check. */
+    public synchronized boolean areAllChecked() {
+        return checked.keySet().stream().noneMatch(state -> state.health().isUnchecked());
     }
 
     /** Least time between two checks of an endpoint, so that all together keep to {@link #MAX_PER_SECOND}. */

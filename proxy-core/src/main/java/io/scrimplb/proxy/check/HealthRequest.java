@@ -7,18 +7,25 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.handler.ssl.ApplicationProtocolNames;
 import io.netty.handler.ssl.SslHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.exchange.OwnRequest;
+import io.scrimplb.proxy.health.BlockedWorker;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
+import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.StatusRange;
 import io.scrimplb.proxy.tls.EndpointTls;
 import io.scrimplb.proxy.tls.EndpointTlsException;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Dial;
+import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.ProxyHeader;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -36,6 +43,7 @@ public final class HealthRequest {
     private final Consumer<CheckResult> result;
     private boolean reported;
     private @Nullable Future<?> deadline;
+    private @Nullable Future<?> waiting;
     private @Nullable Channel channel;
 
     /** @param result is called once, unless {@link #abort} is called before. May be called before {@link #begin} returns */
@@ -47,7 +55,7 @@ public final class HealthRequest {
 
     /** Connects. To be called once, on the event loop. */
     public void begin(EventLoops loops) {
-        ConnectionSpec connection = target.connection();
+        ConnectionSpec connection = target.upstream().connection();
         Duration timeout = target.check().timeout();
         Endpoint endpoint = target.endpoint();
         if (loops.dialer().lacksTunnel(endpoint.address())) {
@@ -56,7 +64,7 @@ public final class HealthRequest {
         }
         ChannelHandler handler = new ConnectedHandler();
         if (connection.protocol() == EndpointProtocol.HTTPS) {
-            EndpointTls tls = target.tls();
+            EndpointTls tls = target.upstream().tls();
             if (tls == null) {
                 // The status shows the problem. Requests fail too, which is counted where they do.
                 report(CheckResult.UNKNOWN);
@@ -65,12 +73,37 @@ public final class HealthRequest {
             handler = tls.handlers(loop, endpoint.address(), timeout, handler, this::connectFailed);
         }
         deadline = loop.executor().schedule(this::late, timeout.toNanos(), TimeUnit.NANOSECONDS);
-        byte[] header = connection.proxyProtocol() == ProxyProtocol.NONE
-                ? null
-                : ProxyHeader.ownConnection(connection.proxyProtocol());
+        waiting = loop.executor()
+                .scheduleWithFixedDelay(
+                        () -> endpoint.state().blockedWorker().waiting(loop.tick()),
+                        BlockedWorker.WAIT_NANOS,
+                        BlockedWorker.WAIT_NANOS,
+                        TimeUnit.NANOSECONDS);
+        if (connection.proxyProtocol() != ProxyProtocol.NONE) {
+            handler = Dialer.afterHeader(this::proxyHeader, handler);
+        }
         channel = loops.dialer()
-                .connect(loop, new Dial(endpoint.address(), timeout, header), handler, this::connectFailed)
+                .connect(loop, new Dial(endpoint.address(), timeout, null), handler, this::connectFailed)
                 .channel();
+    }
+
+    /** Names the proxy as the client. Some servers, such as gunicorn, refuse a header without addresses. */
+    private byte[] proxyHeader(Channel open) {
+        InetSocketAddress own = ownAddress(open);
+        InetSocketAddress listener = new InetSocketAddress(own.getAddress(), site().port());
+        return ProxyHeader.encode(
+                target.upstream().connection().proxyProtocol(), new ClientAddresses(own, listener, false));
+    }
+
+    /** A stream of a tunnel may have none. */
+    private InetSocketAddress ownAddress(Channel open) {
+        return open.localAddress() instanceof InetSocketAddress own && own.getPort() != 0
+                ? own
+                : new InetSocketAddress(InetAddress.getLoopbackAddress(), site().port());
+    }
+
+    private SiteSpec site() {
+        return target.upstream().health().site();
     }
 
     /** Stops without a result. */
@@ -85,8 +118,10 @@ public final class HealthRequest {
             report(CheckResult.UNKNOWN);
         } else {
             String reason = tls ? "TLS: " + cause.getMessage() : ConnectFailures.reason(cause);
-            boolean refused = !tls && !ConnectFailures.isSilent(cause);
-            report(new CheckResult(refused ? CheckResult.Kind.REFUSED : CheckResult.Kind.FAILED, reason));
+            CheckResult.Kind kind = tls
+                    ? CheckResult.Kind.FAILED
+                    : ConnectFailures.isSilent(cause) ? CheckResult.Kind.LATE : CheckResult.Kind.REFUSED;
+            report(new CheckResult(kind, reason));
         }
         end();
     }
@@ -109,7 +144,9 @@ public final class HealthRequest {
     }
 
     private void late() {
-        failed("no response within " + target.check().timeout().toMillis() + " ms");
+        report(new CheckResult(
+                CheckResult.Kind.LATE,
+                request() + ": no response within " + target.check().timeout().toMillis() + " ms"));
         end();
     }
 
@@ -121,6 +158,9 @@ public final class HealthRequest {
     }
 
     private void end() {
+        if (waiting != null) {
+            waiting.cancel(false);
+        }
         Future<?> pending = deadline;
         deadline = null;
         if (pending != null) {
@@ -140,6 +180,7 @@ public final class HealthRequest {
     private String host() {
         return target.check()
                 .host()
+                .or(site()::host)
                 .orElseGet(() -> Endpoint.label(target.endpoint().address()));
     }
 
@@ -148,10 +189,17 @@ public final class HealthRequest {
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
             channel = ctx.channel();
-            EndpointProtocol protocol = target.connection().protocol();
+            EndpointProtocol protocol = target.upstream().connection().protocol();
             String path = target.check().path().orElse(null);
             if (path == null || protocol == EndpointProtocol.RAW) {
                 report(CheckResult.PASSED);
+                end();
+                return;
+            }
+            byte[] head = OwnRequest.head(
+                    path, host(), site(), ownAddress(ctx.channel()).getAddress(), target.filters());
+            if (head == null) {
+                failed("the path or the host is not valid");
                 end();
                 return;
             }
@@ -161,8 +209,8 @@ public final class HealthRequest {
             ctx.pipeline()
                     .addLast(
                             http2
-                                    ? new H2HealthHandler(HealthRequest.this, host(), path, ssl != null)
-                                    : new H1HealthHandler(HealthRequest.this, host(), path));
+                                    ? new H2HealthHandler(HealthRequest.this, head, host(), path, ssl != null)
+                                    : new H1HealthHandler(HealthRequest.this, head));
             ctx.fireChannelActive();
         }
 

@@ -41,7 +41,7 @@ public final class Endpoint {
         return key.address();
     }
 
-    /** Share of the requests in proportion to the other endpoints, at least 1. */
+    /** Share of the requests in proportion to the other endpoints; 0 if it takes no new clients. */
     public int weight() {
         return weight;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.endpoint;
 
+import io.scrimplb.proxy.health.BlockedWorker;
 import io.scrimplb.proxy.health.ConnectPatience;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
@@ -15,12 +16,10 @@ public final class EndpointState {
     /** A connection whose first packet was lost takes longer than this (RFC 6298, 2.1). */
     private static final long LOST_PACKET_NANOS = 800_000_000L;
 
-    /** Precision of {@link #isHeardSince}. Else the processors would pass this object around for every request. */
-    private static final long HEARD_STEP_NANOS = 10_000_000L;
-
     private final EndpointHealth health = new EndpointHealth();
     private final ConnectPatience connectPatience = new ConnectPatience();
     private final ResponseTime responseTime = new ResponseTime();
+    private final BlockedWorker blockedWorker = new BlockedWorker();
     private volatile boolean http1Only;
     private volatile @Nullable ExpectedUse expectedUse;
     private volatile @Nullable EndpointLoad load;
@@ -31,7 +30,6 @@ public final class EndpointState {
     /** The fault that was logged last; empty after a successful connect. */
     private volatile String fault = "";
 
-    private volatile long heardNanos = System.nanoTime() - HEARD_STEP_NANOS;
     private volatile boolean retired;
     private volatile @Nullable SlowStart slowStart;
 
@@ -46,6 +44,11 @@ public final class EndpointState {
     /** Whether it is fit for requests. */
     public EndpointHealth health() {
         return health;
+    }
+
+    /** Whether idle connections keep it from serving others. */
+    public BlockedWorker blockedWorker() {
+        return blockedWorker;
     }
 
     /** How quickly it answers. */
@@ -112,7 +115,9 @@ public final class EndpointState {
      * @param nowNanos as {@link System#nanoTime()}
      */
     public void connected(long nowNanos) {
-        heard(nowNanos);
+        if (health.ejection().isUnreachable()) {
+            health.returns(nowNanos);
+        }
         long slowNanos = health.ejection().slowNanos(nowNanos);
         if (health.ejection().connected(nowNanos) && slowNanos > 0 && slowNanos < LOST_PACKET_NANOS) {
             // It is only far away. Another endpoint may always be quicker, so nobody else would learn that.
@@ -121,22 +126,6 @@ public final class EndpointState {
         if (!fault.isEmpty()) {
             fault = "";
         }
-    }
-
-    /**
-     * It has accepted a connection or begun a response.
-     *
-     * @param nowNanos as {@link System#nanoTime()}
-     */
-    public void heard(long nowNanos) {
-        if (nowNanos - heardNanos >= HEARD_STEP_NANOS) {
-            heardNanos = nowNanos;
-        }
-    }
-
-    /** Whether it was {@link #heard} after a time. May overlook the first 10 ms after that time. */
-    public boolean isHeardSince(long nanos) {
-        return heardNanos - nanos > 0;
     }
 
     /**

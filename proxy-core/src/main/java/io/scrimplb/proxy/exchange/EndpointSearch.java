@@ -9,7 +9,9 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.http.SharedCaching;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
@@ -306,24 +308,14 @@ public final class EndpointSearch {
     }
 
     /** Sets the cookie that keeps the client on the endpoint, if the balancing policy wants that. */
-    void setCookie(HeaderEdits response) {
+    void setCookie(ResponseHead head, HeaderEdits response) {
         String cookie = attempt.cookie();
-        if (cookie != null) {
-            response.put(HeaderEdit.add("Set-Cookie", client().secure() ? cookie + "; Secure" : cookie));
+        if (cookie != null
+                && upstream().policy() instanceof BalancePolicy.Sticky sticky
+                && SharedCaching.makePrivate(head, response)) {
+            boolean secure = sticky.cookie().isSecure(client().secure());
+            response.put(HeaderEdit.add("Set-Cookie", secure ? cookie + "; Secure" : cookie));
         }
-    }
-
-    /** Whether the host of the endpoint, which has not answered yet, does not respond any more. */
-    boolean isSilent(EndpointState endpoint, long nowNanos) {
-        if (request.done()) {
-            attempt.waiting(request.endNanos());
-        }
-        return resources.context().isGivenUp(endpoint, nowNanos);
-    }
-
-    /** Whether another endpoint may be tried that is fit for requests. */
-    boolean hasBetter() {
-        return attempt.hasBetter();
     }
 
     /**

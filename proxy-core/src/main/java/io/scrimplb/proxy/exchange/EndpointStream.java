@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.transport.HostSilence;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,9 @@ public interface EndpointStream {
 
     /** Whether any byte of a response has arrived. */
     boolean answering();
+
+    /** Asks the kernel whether the endpoint's host is still there. Too costly for every request. */
+    HostSilence hostSilence();
 
     /** Sends the head and the part of the body that is there. */
     void send(OutgoingRequest request);

@@ -15,6 +15,7 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.proxy.upstream.Attempt;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -209,7 +210,7 @@ public final class Exchange {
             search.sweep(nowNanos);
             return;
         }
-        if (leftSilentHost(from, nowNanos)) {
+        if (leftEndpoint(from)) {
             return;
         }
         LocalReply overdue =
@@ -280,24 +281,28 @@ public final class Exchange {
     }
 
     /**
-     * Stops waiting for an endpoint whose host no longer responds, since its own timeout would take a minute. Tries another one if
-     * there is a good one. Returns whether the exchange has left the endpoint.
+     * Takes the request back from an endpoint whose host is gone, or after the application's timeout for retries. Nothing else is a reason,
+     * because the endpoint may be working at it. Returns whether the exchange has left the endpoint.
      */
-    private boolean leftSilentHost(EndpointStream from, long nowNanos) {
+    private boolean leftEndpoint(EndpointStream from) {
         if (progress.responseStarted() || progress.hasInterims() || from.answering()) {
             return false;
         }
-        boolean silent = search.isSilent(from.endpoint(), nowNanos);
-        if ((silent || from.endpoint().health().isDoubted()) && request.mayResend(false) && search.hasBetter()) {
+        Attempt attempt = search.attempt();
+        attempt.waiting(request.endNanos(), request.done(), from.reused());
+        boolean gone = attempt.doubtsHost() && attempt.isHostGone(from.hostSilence());
+        if (request.mayResend(false) && (gone || attempt.isRetryDue(request.endNanos())) && attempt.hasBetter()) {
             dropEndpoint();
-            search.attempt().end(Outcome.TIMEOUT);
+            attempt.end(Outcome.TIMEOUT);
             search.next();
             return true;
         }
-        if (silent) {
+        // While the endpoint is in the spec, its host may come back and answer.
+        if (gone && from.endpoint().retired()) {
             fail(LocalReply.UPSTREAM_TIMEOUT);
+            return true;
         }
-        return silent;
+        return false;
     }
 
     // ---- From the endpoint
@@ -334,7 +339,7 @@ public final class Exchange {
             search.afterDecline(declined, head.status);
             return;
         }
-        search.setCookie(facts.responseEdits);
+        search.setCookie(head, facts.responseEdits);
         responded(head.status);
         progress.startResponse();
         facts.connectionLogin |= head.connectionLogin;

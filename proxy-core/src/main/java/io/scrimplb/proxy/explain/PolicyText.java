@@ -24,7 +24,7 @@ final class PolicyText {
         } else if (policy instanceof BalancePolicy.LeastConnections) {
             return FEWEST;
         } else if (policy instanceof BalancePolicy.TwoChoices) {
-            return "of two random ones, the one that will probably answer sooner";
+            return "the next in turn, unless a random second one will probably answer sooner";
         } else if (policy instanceof BalancePolicy.Latency) {
             return "the one that will probably answer soonest";
         } else if (policy instanceof BalancePolicy.Hash hash) {

@@ -11,6 +11,8 @@ import io.scrimplb.proxy.explain.Explanation.EndpointStep;
 import io.scrimplb.proxy.explain.Explanation.Objection;
 import io.scrimplb.proxy.explain.Explanation.UpstreamStep;
 import io.scrimplb.proxy.health.EndpointHealth;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.CookieSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.upstream.EndpointChoice;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -110,7 +112,13 @@ final class UpstreamPreview {
                 upstream.policy().name(),
                 PolicyText.of(
                         upstream.policy(),
-                        EndpointTokens.OPEN.above(upstream.levelsBelow()).cookieOf(upstream.name()),
+                        EndpointTokens.OPEN
+                                .above(upstream.levelsBelow())
+                                .cookieOf(
+                                        upstream.name(),
+                                        upstream.policy() instanceof BalancePolicy.Sticky sticky
+                                                ? sticky.cookie()
+                                                : CookieSpec.DEFAULT),
                         request,
                         rating),
                 upstream.queue().size(),
@@ -120,14 +128,17 @@ final class UpstreamPreview {
     /** @param best standing of the best endpoint */
     private EndpointStep step(Endpoint endpoint, int best) {
         boolean candidate = !mustWait()
-                && ((pick.standing(endpoint) == best && !isOtherVersion(endpoint)) || chosen.containsKey(endpoint));
+                && ((pick.standing(endpoint) == best && endpoint.weight() > 0 && !isOtherVersion(endpoint))
+                        || chosen.containsKey(endpoint));
         return new EndpointStep(
                 Endpoint.label(endpoint.address()),
                 endpoint.key().member(),
                 endpoint.weight(),
                 endpoint.state().inFlight(),
                 upstream.isLimited() ? OptionalInt.of(upstream.limits().maxInFlight()) : OptionalInt.empty(),
-                Optional.ofNullable(upstream.balancer().rate(endpoint, pick)),
+                endpoint.weight() == 0
+                        ? Optional.empty()
+                        : Optional.ofNullable(upstream.balancer().rate(endpoint, pick)),
                 candidate && !isPassedOver(endpoint),
                 mustWait()
                         ? OptionalDouble.empty()
@@ -178,6 +189,7 @@ final class UpstreamPreview {
             case LEAVING -> "its member is about to leave";
             case DRAINING -> "a person takes it out of service";
             case WAITING -> "its version must not serve beside the one that serves now";
+            case UNCHECKED -> "has not passed its health check yet";
             case DISABLED -> "a person has switched it off";
             case EJECTED ->
                 health.ejection()

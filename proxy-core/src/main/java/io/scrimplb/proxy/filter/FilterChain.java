@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.filter;
 
+import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BodyLimitSpec;
@@ -110,6 +111,15 @@ public final class FilterChain {
     /** Refuses all requests, because a filter is not valid and may have protected the application. */
     public static FilterChain refusing() {
         return new FilterChain(List.of(request -> LocalReply.BAD_FILTER), Map.of());
+    }
+
+    /** Adds what the filters change in the header of every request. */
+    public void editRequest(HeaderEdits edits) {
+        for (RequestFilter filter : filters) {
+            if (filter instanceof HeadersFilter headers) {
+                headers.editRequest(edits);
+            }
+        }
     }
 
     public int size() {

@@ -45,6 +45,10 @@ final class HeadersFilter implements RequestFilter {
         return null;
     }
 
+    void editRequest(HeaderEdits edits) {
+        put(request, edits);
+    }
+
     private static void put(List<HeaderEdit> edits, HeaderEdits to) {
         for (int i = 0; i < edits.size(); i++) {
             to.put(edits.get(i));

@@ -19,6 +19,7 @@ import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
+import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.upstream.Connecting;
 import io.scrimplb.proxy.upstream.ConnectionPools;
@@ -98,6 +99,12 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     public int heapBytes() {
         Channel open = channel;
         return open == null ? 0 : Footprint.of(open);
+    }
+
+    @Override
+    public HostSilence hostSilence() {
+        Channel open = channel;
+        return open == null ? HostSilence.SHORT : HostSilence.of(open);
     }
 
     void serve(Exchange next) {
@@ -238,9 +245,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         h1.loop.tick();
         Exchange waiting = exchange;
         if (waiting == null) {
-            // Another endpoint was quicker. The connection can serve a later request.
+            // Another endpoint was quicker. A single worker would wait for a request here, and serve nobody else.
             endpoint.connected(h1.loop.now());
-            h1.keep(this);
+            close();
         } else {
             waiting.search().connected(this);
         }

@@ -110,7 +110,7 @@ public final class H1Resources implements EndpointConnections {
     /**
      * The HTTP/1.1 handler for an encrypted connection to an endpoint. It needs a channelActive event.
      *
-     * @param exchange the first to serve; null to keep the connection for a later one
+     * @param exchange the first to serve; null if it no longer waits
      */
     public ChannelHandler speaking(Endpoint endpoint, @Nullable Exchange exchange) {
         return new H1EndpointConnection(this, endpoint.state(), exchange, true);

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.TrailerFields;
+import io.scrimplb.proxy.transport.HostSilence;
 import org.jspecify.annotations.Nullable;
 
 /** One stream of a connection to an endpoint: a request and its response, for one exchange. */
@@ -389,5 +390,10 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     @Override
     public Channel detach() {
         throw new IllegalStateException("a stream has no channel of its own");
+    }
+
+    @Override
+    public HostSilence hostSilence() {
+        return HostSilence.of(connection.context().channel());
     }
 }

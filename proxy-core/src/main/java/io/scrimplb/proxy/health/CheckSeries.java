@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The results of the health checks of one endpoint. Decides whether the endpoint is healthy, and when to check it again. It is healthy
- * until checks fail. Free of I/O and clock; not thread-safe.
+ * The results of the health checks of one endpoint. Decides whether the endpoint is healthy, and when to check it again. After
+ * {@link #restart}, the first answer decides. Free of I/O and clock; not thread-safe.
  */
 public final class CheckSeries {
     /**
@@ -21,6 +21,9 @@ public final class CheckSeries {
      */
     static final long SPOT_CHECK_NANOS = TimeUnit.SECONDS.toNanos(60);
 
+    /** Checks that follow each other quickly while an application starts. */
+    static final int STARTING_CHECKS = 60;
+
     /** Each interval varies by this part of it, up and down, so that checks that began together spread. */
     private static final double JITTER = 0.1;
 
@@ -28,14 +31,17 @@ public final class CheckSeries {
     private final boolean local;
     private boolean healthy = true;
     private boolean passedOnce;
+    private boolean undecided;
+
+    /** Quick checks that are left for an application that starts. */
+    private int starting;
 
     /** Results in a row that contradict the state. */
     private int contradictions;
 
     /**
-     * @param local whether the endpoint is on this host. One refused connection then makes it unhealthy, because only the application can
-     *     be the reason. But failures count only once a check has passed: an application may not be reachable from its own host at the
-     *     address that others use
+     * @param local whether the endpoint is on this host. Failures then count only once a check has passed: an application may not
+     *     be reachable from its own host at the address that others use
      */
     public CheckSeries(RandomGenerator random, boolean local) {
         this.random = random;
@@ -46,24 +52,42 @@ public final class CheckSeries {
         return healthy;
     }
 
+    /** The endpoint is new or has changed, so the results so far do not count. */
+    public void restart() {
+        undecided = true;
+        healthy = true;
+        contradictions = 0;
+        starting = STARTING_CHECKS;
+    }
+
+    /** Whether there was no verdict since {@link #restart}. */
+    public boolean isUndecided() {
+        return undecided;
+    }
+
     /**
-     * Adds the result of a check.
+     * Adds the result of a check. One refused connection makes an endpoint unhealthy, because the application that comes back is a new one.
      *
-     * @param refused whether it failed because the connection was refused
-     * @return whether the endpoint has become healthy or unhealthy
+     * @param outcome {@link Outcome#ANSWERED} if it passed
+     * @return whether there is a new verdict
      */
-    public boolean add(boolean passed, boolean refused, HealthCheckSpec spec) {
+    public boolean add(Outcome outcome, HealthCheckSpec spec) {
+        boolean passed = outcome == Outcome.ANSWERED;
         passedOnce |= passed;
-        if (passed == healthy || (local && !passedOnce)) {
+        starting = Math.max(0, starting - 1);
+        if ((passed == healthy && !undecided) || (local && !passedOnce)) {
             contradictions = 0;
             return false;
         }
         contradictions++;
-        int enough = !healthy ? spec.up() : local && refused ? 1 : spec.down();
-        if (contradictions < enough) {
+        // A check that is late may wait behind a client's request, so a single one never decides.
+        boolean certain = outcome == Outcome.REFUSED || (undecided && outcome != Outcome.TIMEOUT);
+        if (!certain && contradictions < (healthy ? spec.down() : spec.up())) {
             return false;
         }
+        starting = passed ? 0 : certain ? STARTING_CHECKS : starting;
         healthy = passed;
+        undecided = false;
         contradictions = 0;
         return true;
     }
@@ -75,7 +99,7 @@ public final class CheckSeries {
         }
     }
 
-    /** Time until the first check. Anywhere in the interval, so that the endpoints of a new spec are not all checked at once. */
+    /** Time until the first regular check. Anywhere in the interval, so that many endpoints are not all checked at once. */
     public long firstDelayNanos(HealthCheckSpec spec) {
         return (long) (random.nextDouble() * spec.interval().toNanos());
     }
@@ -83,7 +107,7 @@ public final class CheckSeries {
     /** @param own whether this load balancer is the one to check the endpoint at each interval */
     public long nextDelayNanos(HealthCheckSpec spec, boolean own) {
         long nanos = spec.interval().toNanos();
-        if (contradictions > 0) {
+        if (contradictions > 0 || undecided || starting > 0) {
             nanos = Math.min(nanos, CONFIRM_NANOS);
         } else if (healthy && !own) {
             nanos = Math.max(nanos, SPOT_CHECK_NANOS);

@@ -8,10 +8,10 @@ public enum EjectionReason {
     HANDSHAKE("cannot be reached by https", 250, 30_000),
     /** It accepts connections, but lets requests wait, and a request of the proxy too. */
     SILENT("accepts connections but does not answer", 500, 30_000),
+    /** It accepts connections, but closes them without an answer, those of the proxy too. */
+    CLOSING("closes connections without an answer", 500, 30_000),
     /** Many of its answers are server errors, and few of the others' are. */
-    ERRORS("answers with server errors, unlike the other endpoints", 10_000, 300_000),
-    /** Many of its answers take over a second, and few of the others' do. */
-    SLOW("answers much more slowly than the other endpoints", 10_000, 300_000);
+    ERRORS("answers with server errors, unlike the other endpoints", 10_000, 300_000);
 
     private static final long NANOS_PER_MILLI = 1_000_000;
 

@@ -20,6 +20,9 @@ public final class EjectionState {
     /** Enough to repeat a lost packet, which happens after 1 s (RFC 6298, 2.1). */
     static final long LOST_PACKET_NANOS = 1_500_000_000L;
 
+    /** How long a silent endpoint may just be busy. With the wait before its ejection, the usual minute for a response. */
+    static final long BUSY_NANOS = 50_000_000_000L;
+
     private final AtomicReference<@Nullable Ejection> current = new AtomicReference<>();
 
     /** Failures of the last ejection, and when it ended. */
@@ -29,6 +32,9 @@ public final class EjectionState {
 
     /** Whether the last connect was refused, so that the machine runs, but not the application. */
     private volatile boolean refused;
+
+    /** When its host last acknowledged a request that waits there; 0 for never. */
+    private volatile long busyNanos;
 
     /** Whether it has ever accepted a connection. */
     private volatile boolean wasConnected;
@@ -51,9 +57,10 @@ public final class EjectionState {
             return false;
         }
         return switch (now.reason()) {
-            case UNREACHABLE -> refused || nowNanos - now.sinceNanos() >= LOST_PACKET_NANOS;
-            case HANDSHAKE, SILENT -> true;
-            case ERRORS, SLOW -> false;
+            case UNREACHABLE -> refused || (nowNanos - now.sinceNanos() >= LOST_PACKET_NANOS && !isBusy(nowNanos));
+            case HANDSHAKE, CLOSING -> true;
+            case SILENT -> nowNanos - now.sinceNanos() >= BUSY_NANOS;
+            case ERRORS -> false;
         };
     }
 
@@ -69,10 +76,15 @@ public final class EjectionState {
         return now == null || refused || now.reason() != EjectionReason.UNREACHABLE ? 0 : nowNanos - now.sinceNanos();
     }
 
-    /** Whether it accepts connections, but answers nothing. */
-    public boolean isSilent() {
-        Ejection now = current.get();
-        return now != null && now.reason() == EjectionReason.SILENT;
+    /** A request waits at the endpoint, and its host is there. */
+    public void busy(long nowNanos) {
+        busyNanos = nowNanos;
+    }
+
+    /** Whether it was {@link #busy} a moment ago. A connect without an answer then only means that its backlog is full. */
+    public boolean isBusy(long nowNanos) {
+        long seen = busyNanos;
+        return seen != 0 && nowNanos - seen < LOST_PACKET_NANOS;
     }
 
     /** Since when and why it is put aside; empty if it is not. */
@@ -87,6 +99,11 @@ public final class EjectionState {
      */
     public boolean ended(Outcome outcome, long nowNanos) {
         refused = outcome == Outcome.REFUSED;
+        Ejection before = current.get();
+        if (refused && before != null && !before.reason().unreachable()) {
+            // A fact replaces a guess.
+            return current.compareAndSet(before, begin(EjectionReason.UNREACHABLE, nowNanos));
+        }
         return switch (outcome) {
             case REFUSED, CONNECT_TIMEOUT -> eject(EjectionReason.UNREACHABLE, nowNanos);
             case HANDSHAKE_FAILED -> eject(EjectionReason.HANDSHAKE, nowNanos);
@@ -100,14 +117,14 @@ public final class EjectionState {
      * @return whether it was in use until now
      */
     public boolean eject(EjectionReason reason, long nowNanos) {
-        if (current.get() != null) {
-            return false;
-        }
+        return current.get() == null && current.compareAndSet(null, begin(reason, nowNanos));
+    }
+
+    private Ejection begin(EjectionReason reason, long nowNanos) {
         boolean relapse = earlierFailures > 0 && nowNanos - returnedNanos < RELAPSE_RESTS * reason.maxRestNanos();
         int failures = relapse ? earlierFailures + 1 : 1;
         long rest = Ejection.restNanos(reason, failures, random());
-        return current.compareAndSet(
-                null, new Ejection(reason, Instant.now(), nowNanos, failures, nowNanos, rest, false));
+        return new Ejection(reason, Instant.now(), nowNanos, failures, nowNanos, rest, false);
     }
 
     /**
@@ -153,10 +170,16 @@ public final class EjectionState {
         return before != null && before.reason().unreachable() && comeBack(before, nowNanos);
     }
 
-    /** A response has come, although the endpoint was said to be silent. */
+    /** A response has come, which ends an ejection for missing answers or for a full backlog. */
     public void answered(long nowNanos) {
         Ejection before = current.get();
-        if (before != null && before.reason() == EjectionReason.SILENT) {
+        boolean refuted = before != null
+                && switch (before.reason()) {
+                    case SILENT, CLOSING -> true;
+                    case UNREACHABLE -> !refused && isBusy(nowNanos);
+                    case HANDSHAKE, ERRORS -> false;
+                };
+        if (before != null && refuted) {
             comeBack(before, nowNanos);
         }
     }

@@ -27,10 +27,17 @@ public final class EndpointHealth {
     private final EjectionState ejection = new EjectionState();
     private final Stall stall = new Stall();
 
-    // Most endpoints never need these.
+    // Most endpoints never need it.
     private volatile @Nullable BadAnswers errors;
-    private volatile @Nullable BadAnswers late;
     private volatile @Nullable FailedCheck failedCheck;
+
+    /** When it began to wait for a health check; null if it has a result, or needs none. */
+    private volatile @Nullable Unchecked unchecked;
+
+    /** Starts a health check; null if it has none. */
+    private volatile @Nullable Runnable checker;
+
+    private record Unchecked(Instant since, long sinceNanos) {}
 
     /** Since when the facts of the cluster and of the member hold; null until there is one. */
     private @Nullable Map<EndpointFact, Instant> since;
@@ -83,6 +90,9 @@ public final class EndpointHealth {
     private void noteService() {
         boolean draining = drainingReported || administered == AdminState.DRAINING;
         boolean disabled = administered == AdminState.DISABLED;
+        if (outOfService && !draining && !disabled) {
+            checkAgain();
+        }
         outOfService = draining || disabled;
         note(EndpointFact.DRAINING, draining);
         note(EndpointFact.DISABLED, disabled);
@@ -102,6 +112,10 @@ public final class EndpointHealth {
         Map<EndpointFact, Instant> facts = new EnumMap<>(EndpointFact.class);
         if (since != null) {
             facts.putAll(since);
+        }
+        Unchecked due = unchecked;
+        if (due != null) {
+            facts.put(EndpointFact.UNCHECKED, due.since());
         }
         ejection.ejection().ifPresent(ejected -> facts.put(EndpointFact.EJECTED, ejected.since()));
         failedCheck()
@@ -145,36 +159,69 @@ public final class EndpointHealth {
         return ejection;
     }
 
-    /** Whether requests that wait for its answer are better sent elsewhere, if they may be repeated. */
-    public boolean isDoubted() {
-        return suspected || ejection.isSilent();
-    }
-
     /** Whether it lets requests wait. */
     public Stall stall() {
         return stall;
     }
 
-    /** Its server errors, if {@code reason} is {@link EjectionReason#ERRORS}, or its late answers. */
-    public BadAnswers badAnswers(EjectionReason reason) {
-        boolean wantsErrors = reason == EjectionReason.ERRORS;
-        BadAnswers known = wantsErrors ? errors : late;
-        if (known != null) {
-            return known;
+    /** Its server errors. */
+    public BadAnswers errors() {
+        BadAnswers known = errors;
+        if (known == null) {
+            // If two threads do this at the same time, one answer is forgotten.
+            known = new BadAnswers();
+            errors = known;
         }
-        // If two threads do this at the same time, one answer is forgotten.
-        BadAnswers made = new BadAnswers();
-        if (wantsErrors) {
-            errors = made;
-        } else {
-            late = made;
-        }
-        return made;
+        return known;
     }
 
     /** Sets the result of its health checks: why it is unhealthy, or null if it is healthy or not checked. */
     public void checked(@Nullable FailedCheck failed) {
         failedCheck = failed;
+        unchecked = null;
+    }
+
+    /** The endpoint is new or has changed. It is not {@link #fit} until {@link #checked} is called. */
+    public void requireCheck() {
+        if (unchecked == null) {
+            unchecked = new Unchecked(Instant.now(), System.nanoTime());
+        }
+    }
+
+    /** Sets what starts a health check of the endpoint without blocking; null if it has none. */
+    public void checker(@Nullable Runnable starts) {
+        checker = starts;
+    }
+
+    /** Call this before an ejection ends. An application that was gone may accept connections before it is ready. */
+    public void returns(long nowNanos) {
+        if (ejection.isDead(nowNanos)) {
+            checkAgain();
+        }
+    }
+
+    private void checkAgain() {
+        Runnable starts = checker;
+        if (starts != null) {
+            requireCheck();
+            starts.run();
+        }
+    }
+
+    /** Whether it waits for the result of its first health check. */
+    public boolean isUnchecked() {
+        return unchecked != null;
+    }
+
+    /** Whether it is unchecked, and became so after a time of {@link System#nanoTime()}. */
+    public boolean becameUncheckedAfter(long nanos) {
+        Unchecked due = unchecked;
+        return due != null && due.sinceNanos() - nanos > 0;
+    }
+
+    /** Whether it fails the health checks of this proxy or of its member. */
+    public boolean isUnhealthy() {
+        return !ready || failedCheck != null;
     }
 
     /** Why it is unhealthy; empty if it is healthy or not checked. */
@@ -184,15 +231,15 @@ public final class EndpointHealth {
 
     /** Whether nothing speaks against the endpoint. Balancers use the others only if there is no such endpoint. */
     public boolean fit() {
-        return !suspected && !leaving && !outOfService && ready && failedCheck == null && !ejection.isEjected();
+        return !suspected && !leaving && !outOfService && !isUnhealthy() && !isUnchecked() && !ejection.isEjected();
     }
 
     /**
-     * Whether the application there has stopped or is about to. Doubts and bad answers are not enough.
+     * Whether the application there has stopped or is about to. Doubts and bad answers are not enough. Only this ends sessions.
      *
      * @param nowNanos as {@link System#nanoTime()}
      */
     public boolean hasStopped(long nowNanos) {
-        return outOfService || leaving || !ready || failedCheck != null || ejection.isDead(nowNanos);
+        return outOfService || leaving || isUnhealthy() || ejection.isDead(nowNanos);
     }
 }

@@ -1,11 +1,13 @@
 package io.scrimplb.proxy.health;
 
+import java.util.concurrent.atomic.AtomicBoolean;
+
 /**
  * Whether an endpoint lets requests wait and answers nothing else meanwhile. Event loops report long waits and every response. Until it
  * answers, new requests pass it over where they can, and after a moment it is asked in the background whether it still works.
  *
  * <p>An endpoint with a slow request and no others looks the same. It answers the question and is then trusted for a while, longer each
- * time.
+ * time. A single worker answers the question after its request.
  *
  * <p>Thread-safe, without locks. Times are {@link System#nanoTime()}.
  */
@@ -16,12 +18,6 @@ public final class Stall {
     /** A wait counts if it is this many times as long as the endpoint's usual response time. */
     static final int USUAL_FACTOR = 4;
 
-    /** Time without any response after which the endpoint is asked. */
-    static final long ASK_NANOS = 200_000_000L;
-
-    /** Time after a question before another one is asked. The answer to the first one is known by then. */
-    static final long ASK_AGAIN_NANOS = 10_000_000_000L;
-
     /** How long an endpoint is trusted after its first answer to the question. */
     static final long FIRST_TRUST_NANOS = 1_000_000_000L;
 
@@ -30,8 +26,10 @@ public final class Stall {
     /** Since when nothing has come from the endpoint; 0 if it answers. */
     private volatile long sinceNanos;
 
-    /** Time of the last question; 0 if it was answered. */
-    private volatile long askedNanos;
+    /** Whether somebody looks after it. So a busy worker has one question in its queue at most. */
+    private final AtomicBoolean watched = new AtomicBoolean();
+
+    private volatile boolean broken;
 
     private volatile long trustNanos;
     private volatile long trustedUntilNanos;
@@ -51,21 +49,21 @@ public final class Stall {
      * A request has been waiting for a response.
      *
      * @param usualNanos the endpoint's usual response time; 0 if not known
-     * @return whether to ask the endpoint now. The caller does so and reports the result
+     * @return whether the caller has to watch the endpoint, until {@link #endWatch}
      */
     public boolean waiting(long waitedNanos, long usualNanos, long nowNanos) {
-        long since = sinceNanos;
-        if (since != 0) {
-            return nowNanos - since >= ASK_NANOS && ask(nowNanos);
-        }
-        if (!isTrusted(nowNanos) && waitedNanos >= Math.max(LEAST_WAIT_NANOS, USUAL_FACTOR * usualNanos)) {
+
+        if (!isStalled()
+                && !isTrusted(nowNanos)
+                && waitedNanos >= Math.max(LEAST_WAIT_NANOS, USUAL_FACTOR * usualNanos)) {
             stallAt(nowNanos);
         }
-        return false;
+        return beginWatch();
     }
 
     /** A response has come. */
     public void answered() {
+        broken = false;
         sinceNanos = 0;
     }
 
@@ -73,31 +71,37 @@ public final class Stall {
     public void works(long nowNanos) {
         trustNanos = Math.min(MAX_TRUST_NANOS, Math.max(FIRST_TRUST_NANOS, 2 * trustNanos));
         trustedUntilNanos = nowNanos + trustNanos;
-        askedNanos = 0;
-        sinceNanos = 0;
+        answered();
     }
 
     /**
-     * A request has ended without a response.
+     * A connection has ended before its response.
      *
-     * @return whether to ask the endpoint now
+     * @return as {@link #waiting}
      */
-    public boolean failed(long nowNanos) {
-        if (isTrusted(nowNanos) || !ask(nowNanos)) {
-            return false;
+    public boolean reset(long nowNanos) {
+        if (!isTrusted(nowNanos)) {
+            broken = true;
+            if (!isStalled()) {
+                stallAt(nowNanos);
+            }
         }
-        stallAt(nowNanos);
-        return true;
+        return beginWatch();
     }
 
-    /** Whether it is time for a question. Event loops that call this at the same moment may ask twice, which does no harm. */
-    private boolean ask(long nowNanos) {
-        long before = askedNanos;
-        if (before != 0 && nowNanos - before < ASK_AGAIN_NANOS) {
-            return false;
-        }
-        askedNanos = notZero(nowNanos);
-        return true;
+    /** Whether a connection was {@link #reset} since the last response. */
+    public boolean isBroken() {
+        return broken;
+    }
+
+    /** Ends the watch, unless the endpoint is stalled. Returns whether the caller is done with it. */
+    public boolean endWatch() {
+        watched.set(false);
+        return !beginWatch();
+    }
+
+    private boolean beginWatch() {
+        return isStalled() && !watched.get() && watched.compareAndSet(false, true);
     }
 
     private boolean isTrusted(long nowNanos) {

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.http;
 
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
+import java.util.random.RandomGenerator;
 
 /**
  * Generates request ids: 128 bits as 32 hex digits, unique in practice but not secret. One for each event loop; not thread-safe. Uses
@@ -17,8 +18,17 @@ public final class RequestIds {
     private static final long GOLDEN_GAMMA = 0x9e3779b97f4a7c15L;
     private static final byte[] HEX = {'0', '1', '2', '3', '4', '5', '6', '7', '8', '9', 'a', 'b', 'c', 'd', 'e', 'f'};
 
-    private final long prefix = new SecureRandom().nextLong();
-    private long state = new SecureRandom().nextLong();
+    private final long prefix;
+    private long state;
+
+    public RequestIds() {
+        this(new SecureRandom());
+    }
+
+    public RequestIds(RandomGenerator seeds) {
+        prefix = seeds.nextLong();
+        state = seeds.nextLong();
+    }
 
     public String next() {
         byte[] id = new byte[LENGTH];

@@ -1,36 +1,24 @@
 package io.scrimplb.proxy.routing;
 
-import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StripedCounters;
-import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import java.time.Duration;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /** What all connections of a proxy share. Any thread. */
 public final class ProxyContext {
-    /** Long enough for each event loop to sweep all its exchanges. */
-    private static final long GIVE_UP_NANOS = 4 * TimeUnit.MILLISECONDS.toNanos(Loop.SWEEP_MILLIS);
 
     private static final int BEGUN = 0;
     private static final int ENDED = 1;
-
-    /** @param untilNanos requests are taken back until then */
-    private record Silence(long sinceNanos, long untilNanos) {}
 
     private final Supplier<Snapshot> snapshots;
     private final AccessLog accessLog;
     private final ApplicationCounters unattributed;
     private final StripedCounters activity;
-    /** Endpoints that do not answer any more, by their label. */
-    private final Map<String, Silence> unanswering = new ConcurrentHashMap<>();
 
     private final EndpointTrials trials = new EndpointTrials();
     private volatile TrustedNetworks parents = TrustedNetworks.NONE;
@@ -67,30 +55,6 @@ public final class ProxyContext {
     /** The endpoints that have to be tried in the background. */
     public EndpointTrials trials() {
         return trials;
-    }
-
-    /**
-     * Takes back the requests that wait for an endpoint that does not answer any more.
-     *
-     * @param sinceNanos when it was first asked in vain, as {@link System#nanoTime()}
-     */
-    public void giveUp(String endpoint, long sinceNanos, long nowNanos) {
-        unanswering.values().removeIf(silence -> nowNanos - silence.untilNanos() >= 0);
-        unanswering.put(endpoint, new Silence(sinceNanos, nowNanos + GIVE_UP_NANOS));
-    }
-
-    /** Ends what {@link #giveUp} began. */
-    public void answers(String endpoint) {
-        unanswering.remove(endpoint);
-    }
-
-    /** Whether requests that wait for this endpoint have to be taken back. Not if it has been heard since it was asked. */
-    public boolean isGivenUp(EndpointState endpoint, long nowNanos) {
-        if (unanswering.isEmpty()) {
-            return false;
-        }
-        Silence silence = unanswering.get(endpoint.counters().backend());
-        return silence != null && nowNanos - silence.untilNanos() < 0 && !endpoint.isHeardSince(silence.sinceNanos());
     }
 
     /** An exchange or a TCP session began on this loop. */

@@ -45,7 +45,7 @@ public sealed interface BalancePolicy {
         }
     }
 
-    /** Of two random endpoints, the one that is less loaded. */
+    /** One after another, unless a random second one is clearly less loaded or quicker. */
     record TwoChoices() implements BalancePolicy {
         @Override
         public String name() {
@@ -74,7 +74,12 @@ public sealed interface BalancePolicy {
      *
      * @param first chooses the endpoint of a new client
      */
-    record Sticky(BalancePolicy first) implements BalancePolicy {
+    record Sticky(BalancePolicy first, CookieSpec cookie) implements BalancePolicy {
+        /** With the default cookie. */
+        public Sticky(BalancePolicy first) {
+            this(first, CookieSpec.DEFAULT);
+        }
+
         @Override
         public String name() {
             return "sticky";

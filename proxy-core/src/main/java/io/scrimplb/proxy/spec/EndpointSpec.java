@@ -9,9 +9,9 @@ import java.util.Optional;
  *
  * @param member id of the member that offers it, or {@link #STATIC_MEMBER}
  * @param address resolved address of the application
- * @param weight share of the requests relative to other endpoints, 1 to 1000
+ * @param weight share of the requests relative to other endpoints, 0 to 1000. With 0 it only serves clients that have its cookie
  * @param suspected whether the cluster suspects that the member is gone. The endpoint is then used only if there is no
- *     other one, and requests that wait for its answer are repeated elsewhere if that is safe
+ *     other one, and by its sessions
  * @param leaving whether the member is about to leave. The endpoint is then used only if there is no other one
  * @param state what the operator decided about it
  * @param version of the application there, for {@link SplitSpec}; empty if it has none

@@ -9,7 +9,7 @@ import java.util.Optional;
  *
  * @param path path of a GET request, which may have a query. Empty to only connect, which is all that is done with {@link
  *     EndpointProtocol#RAW}
- * @param host the request's Host header; empty for the endpoint's address
+ * @param host the request's Host header; empty for that of the {@link SiteSpec}, or else the endpoint's address
  * @param expected status codes that are a success
  * @param interval time between two checks of an endpoint, positive; each one varies by up to a tenth
  * @param timeout time limit of one check, positive

@@ -9,8 +9,28 @@ import java.util.Optional;
  * @param check regular checks; empty for none
  * @param maxEjectedPercent largest part of the endpoints that is ejected because of failed requests, 0 to 100; 0 for never
  * @param slowStart time in which an endpoint that joins two or more others comes to its full share of requests; 0 for at once
+ * @param retryTimeout time without a response after which an idempotent request goes to another endpoint; empty for never
+ * @param site what checks tell the application
  */
-public record HealthSpec(Optional<HealthCheckSpec> check, int maxEjectedPercent, Duration slowStart) {
+public record HealthSpec(
+        Optional<HealthCheckSpec> check,
+        int maxEjectedPercent,
+        Duration slowStart,
+        Optional<Duration> retryTimeout,
+        SiteSpec site) {
     /** No checks; up to half of the endpoints may be ejected; full share after 30 s. */
     public static final HealthSpec DEFAULT = new HealthSpec(Optional.empty(), 50, Duration.ofSeconds(30));
+
+    /** Without a timeout for retries, and for an unknown site. */
+    public HealthSpec(Optional<HealthCheckSpec> check, int maxEjectedPercent, Duration slowStart) {
+        this(check, maxEjectedPercent, slowStart, Optional.empty(), SiteSpec.UNKNOWN);
+    }
+
+    public HealthSpec with(Optional<HealthCheckSpec> other) {
+        return new HealthSpec(other, maxEjectedPercent, slowStart, retryTimeout, site);
+    }
+
+    public HealthSpec with(SiteSpec other) {
+        return new HealthSpec(check, maxEjectedPercent, slowStart, retryTimeout, other);
+    }
 }

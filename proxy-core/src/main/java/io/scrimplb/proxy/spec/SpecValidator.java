@@ -64,8 +64,8 @@ public final class SpecValidator {
             String fault = null;
             if (address.isUnresolved() || address.getPort() == 0) {
                 fault = "needs a resolved address and a port";
-            } else if (endpoint.weight() < 1 || endpoint.weight() > MAX_WEIGHT) {
-                fault = "weight " + endpoint.weight() + " is not between 1 and " + MAX_WEIGHT;
+            } else if (endpoint.weight() < 0 || endpoint.weight() > MAX_WEIGHT) {
+                fault = "weight " + endpoint.weight() + " is not between 0 and " + MAX_WEIGHT;
             } else if (seen.add(new Identity(endpoint.member(), address))) {
                 kept.add(endpoint);
             }

@@ -16,6 +16,8 @@ public enum EndpointFact {
     EJECTED,
     /** It fails its health checks. */
     UNHEALTHY,
+    /** It is new or has changed, and has not passed a health check since. */
+    UNCHECKED,
     /** Its version must not serve beside the one that serves now. */
     WAITING;
 

@@ -19,10 +19,7 @@ public final class ConnectFailures {
                         || cause instanceof NoRouteToHostException);
     }
 
-    /**
-     * Whether the endpoint's host does not answer, so that existing connections are lost too. If it refuses connections, the
-     * host is running; an application that stops refuses new connections but completes its requests.
-     */
+    /** Whether nothing answered: the host is gone, or the application's backlog is full. */
     public static boolean isSilent(Throwable cause) {
         return blameEndpoint(cause)
                 && !(cause instanceof TunnelException)

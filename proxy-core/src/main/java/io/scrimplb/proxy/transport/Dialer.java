@@ -17,6 +17,7 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,16 +76,8 @@ public final class Dialer {
      * @param failed is told on the loop why the connection failed
      */
     public ChannelFuture connect(Loop loop, Dial dial, ChannelHandler handler, Consumer<Throwable> failed) {
-        ChannelHandler first = handler;
         byte[] header = dial.header();
-        if (header != null) {
-            first = new ChannelInitializer<Channel>() {
-                @Override
-                protected void initChannel(Channel channel) {
-                    channel.pipeline().addLast(new ProxyHeaderWriter(header), handler);
-                }
-            };
-        }
+        ChannelHandler first = header == null ? handler : afterHeader(channel -> header, handler);
         Tunnels through = tunnelsTo(dial.endpoint());
         Bootstrap client = through == null ? sockets(loop, dial.timeout()) : streams(through, loop, dial.timeout());
         ChannelFuture connecting = client.handler(first).connect(dial.endpoint());
@@ -97,6 +90,16 @@ public final class Dialer {
             }
         });
         return connecting;
+    }
+
+    /** Lets a connection begin with a PROXY header, which is made when the connection stands. */
+    public static ChannelHandler afterHeader(Function<Channel, byte[]> header, ChannelHandler handler) {
+        return new ChannelInitializer<Channel>() {
+            @Override
+            protected void initChannel(Channel channel) {
+                channel.pipeline().addLast(new ProxyHeaderWriter(header), handler);
+            }
+        };
     }
 
     /**
@@ -144,15 +147,16 @@ public final class Dialer {
      * comes before the TLS handshake.
      */
     private static final class ProxyHeaderWriter extends ChannelInboundHandlerAdapter {
-        private final byte[] header;
+        private final Function<Channel, byte[]> header;
 
-        ProxyHeaderWriter(byte[] header) {
+        ProxyHeaderWriter(Function<Channel, byte[]> header) {
             this.header = header;
         }
 
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
-            ctx.writeAndFlush(ctx.alloc().directBuffer(header.length).writeBytes(header));
+            byte[] bytes = header.apply(ctx.channel());
+            ctx.writeAndFlush(ctx.alloc().directBuffer(bytes.length).writeBytes(bytes));
             ctx.pipeline().remove(this);
             ctx.fireChannelActive();
         }

@@ -82,15 +82,6 @@ public record ProxyHeader(
         return block(V2_PROXY, four ? TCP_OVER_IPV4 : TCP_OVER_IPV6, told);
     }
 
-    /**
-     * Creates the header for a connection that serves no client.
-     *
-     * @param version V1 or V2
-     */
-    public static byte[] ownConnection(ProxyProtocol version) {
-        return version == ProxyProtocol.V1 ? V1_UNKNOWN.getBytes(US_ASCII) : block(V2_LOCAL, 0, ByteBuffer.allocate(0));
-    }
-
     private static byte[] block(int command, int familyAndProtocol, ByteBuffer told) {
         return ByteBuffer.allocate(V2_FIXED_BYTES + told.capacity())
                 .put(V2_SIGNATURE.getBytes(US_ASCII))

@@ -4,12 +4,15 @@ import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.health.BlockedWorker;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
+import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetAddress;
+import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,11 +28,11 @@ public final class Attempt {
      */
     private static final int MAX_HOPELESS = 3;
 
-    /**
-     * Least time to connect before a client gets another endpoint than its own. Enough to repeat a lost packet, which happens after 1 s
-     * (RFC 6298, 2.1). Else one lost packet would end the sessions of all clients of an endpoint.
-     */
-    private static final long BOUND_PATIENCE_NANOS = 1_500_000_000L;
+    /** Connects to a busy endpoint that may time out for one request. A minute with the default timeout. */
+    private static final int MAX_BUSY_CONNECTS = 20;
+
+    /** Time without a response from an endpoint after which its host is checked. */
+    private static final long HOST_DOUBT_NANOS = 1_000_000_000L;
 
     private static final Logger log = LoggerFactory.getLogger(Attempt.class);
 
@@ -42,6 +45,10 @@ public final class Attempt {
     private @Nullable Endpoint current;
     private long begunNanos;
     private int status;
+    private int busyConnects;
+
+    /** The endpoint that has the client's session, as of the last choice; null for none. */
+    private @Nullable Endpoint session;
 
     /** Whether a child in a tree has said that it has an endpoint soon, or a tunnel is missing. */
     private boolean endpointExpected;
@@ -149,6 +156,7 @@ public final class Attempt {
             return null;
         }
         pick.at(loop.now());
+        session = among.balancer().session(pick);
         Endpoint endpoint = pick(among);
         while (endpoint != null && endpoint.state().attemptBegun() > pick.capacity(endpoint)) {
             // Another event loop was quicker.
@@ -181,6 +189,7 @@ public final class Attempt {
         if (among == null) {
             return false;
         }
+        pick.at(loop.now());
         Endpoint other = among.balancer().pick(pick);
         return other != null && other.fit() && sent.mayGiveUp(among, loop.now());
     }
@@ -225,22 +234,53 @@ public final class Attempt {
         Endpoint endpoint = current;
         if (endpoint != null) {
             status = responseStatus;
-            endpoint.state().heard(loop.now());
+
             endpoint.state().counters().responded(loop.index(), loop.now() - begunNanos, loop.now());
             endpoint.state().responseTime().observe(loop.now() - askedNanos, responseStatus >= 500, loop.now());
-            trials.responded(upstream, endpoint, responseStatus, loop.now() - askedNanos, client, loop.now());
+            trials.responded(upstream, endpoint, responseStatus, client, loop.now());
         }
     }
 
     /**
      * The request still waits for a response. Called at every sweep.
      *
-     * @param askedNanos as for {@link #responded}
+     * @param askedNanos when its end was sent, or its head if it is not complete
+     * @param reused whether the endpoint has answered on this connection before
      */
-    public void waiting(long askedNanos) {
-        if (current != null && upstream != null) {
-            trials.waiting(upstream, current, loop.now() - askedNanos, loop.now());
+    public void waiting(long askedNanos, boolean complete, boolean reused) {
+        long waitedNanos = loop.now() - askedNanos;
+        if (current != null && !reused && waitedNanos >= BlockedWorker.WAIT_NANOS) {
+            current.state().blockedWorker().waiting(loop.now());
         }
+        if (current != null && upstream != null && complete) {
+            trials.waiting(upstream, current, waitedNanos, loop.now());
+        }
+    }
+
+    /** Whether there is a reason to look whether the host of the current endpoint is still there. */
+    public boolean doubtsHost() {
+        Endpoint endpoint = current;
+        return endpoint != null
+                && (!endpoint.fit()
+                        || endpoint.state().retired()
+                        || endpoint.state().health().stall().isStalledSince(loop.now() - HOST_DOUBT_NANOS));
+    }
+
+    /** Learns from the connection on which the request waits. Returns whether its host is gone. */
+    public boolean isHostGone(HostSilence silence) {
+        if (current != null && silence == HostSilence.NONE) {
+            current.state().health().ejection().busy(loop.now());
+        } else if (current != null && silence == HostSilence.GONE) {
+            learn(current, Outcome.CONNECT_TIMEOUT);
+        }
+        return silence == HostSilence.GONE;
+    }
+
+    /** Whether the application wants a request repeated that was sent at this time. Never one of a session. */
+    public boolean isRetryDue(long askedNanos) {
+        Duration limit =
+                upstream == null ? null : upstream.health().retryTimeout().orElse(null);
+        return limit != null && session == null && loop.now() - askedNanos >= limit.toNanos();
     }
 
     /**
@@ -251,18 +291,20 @@ public final class Attempt {
      * @return whether to try another endpoint at the same time
      */
     public boolean isSlow(Endpoint endpoint, long waitedNanos, int opening) {
-        if (waitedNanos < endpoint.state().connectPatience().nanos()
-                || (waitedNanos < BOUND_PATIENCE_NANOS
-                        && upstream != null
-                        && upstream.balancer().binds())) {
+        Upstream among = upstream;
+        if (among == null || waitedNanos < endpoint.state().connectPatience().nanos()) {
             return false;
         }
+        endpoint.state().blockedWorker().waiting(loop.now());
         learn(endpoint, Outcome.CONNECT_TIMEOUT);
-        if (opening < MAX_HOPELESS || upstream == null) {
-            return true;
+        boolean stopped = endpoint.state().health().hasStopped(loop.now());
+        if (endpoint == session && !stopped) {
+            return false;
         }
-        Endpoint other = upstream.balancer().pick(pick);
-        return other != null && !other.state().health().ejection().isUnreachable();
+        // A lost packet is no reason to use an endpoint that has not passed its health check.
+        int least = opening >= MAX_HOPELESS ? Pick.UNHEALTHY : Pick.UNREACHABLE;
+        int best = among.endpoints().stream().mapToInt(pick::standing).max().orElse(-1);
+        return best >= least && (stopped || best >= Pick.DOUBTED || best == Pick.UNREACHABLE);
     }
 
     /** A connection was made. The endpoint becomes that of the current attempt, if it was set aside for a quicker one. */
@@ -281,7 +323,16 @@ public final class Attempt {
     public void connectFailed(Endpoint endpoint, Throwable cause) {
         endpointExpected |= TunnelException.isMissing(cause);
         boolean tls = cause instanceof EndpointTlsException;
-        boolean blamed = tls || ConnectFailures.blameEndpoint(cause);
+        boolean busy = cause instanceof ConnectTimeoutException
+                && endpoint.state().health().ejection().isBusy(loop.now())
+                && busyConnects++ < MAX_BUSY_CONNECTS;
+        if (busy) {
+            // Only its backlog is full. The request tries it again, unless another endpoint is better.
+            pick.allow(endpoint);
+        } else if (endpoint == session) {
+            pick.loseSession();
+        }
+        boolean blamed = !busy && (tls || ConnectFailures.blameEndpoint(cause));
         if (blamed) {
             endpoint.state().counters().failed(loop.index(), loop.now());
             learn(
@@ -369,5 +420,7 @@ public final class Attempt {
         upstream = null;
         endpointExpected = false;
         sent.reset();
+        session = null;
+        busyConnects = 0;
     }
 }

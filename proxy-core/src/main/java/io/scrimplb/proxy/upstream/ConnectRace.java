@@ -73,7 +73,7 @@ public final class ConnectRace {
     /**
      * Ends the race.
      *
-     * @param keep whether the other connections may be kept for others
+     * @param keep whether the other connects may go on; see {@link Connecting#leave}
      */
     public void stop(boolean keep) {
         while (!entrants.isEmpty()) {

@@ -5,7 +5,7 @@ public interface Connecting {
     /** Nobody needs it any more. */
     void abandon();
 
-    /** Another endpoint was quicker. The connection may be kept for others. */
+    /** Another endpoint was quicker. Connecting may go on, to show whether this one can be reached. */
     default void leave() {
         abandon();
     }

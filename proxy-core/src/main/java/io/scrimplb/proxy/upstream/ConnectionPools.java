@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.health.BlockedWorker;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Swept;
 import java.util.ArrayDeque;
@@ -26,14 +27,21 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     /** Application servers close idle connections after 60 s or more, some after 30 s. This is safely less. */
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
+    /** Connections to close for a {@link BlockedWorker} between two sweeps, 100 a second. Bounds the cost of a wrong guess. */
+    private static final int MAX_UNWANTED = 25;
+
     private final Map<EndpointState, ArrayDeque<C>> pools = new IdentityHashMap<>();
     private int idleCount;
+    private int unwanted;
     private int sweepIndex = NOT_SWEPT;
 
     /** A connection that can wait in a pool. */
     public interface Connection {
         /** Whether it is open and nothing unexpected has arrived. */
         boolean usable();
+
+        /** Whether it has had more than one request. */
+        boolean reused();
 
         void close();
 
@@ -74,7 +82,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         return null;
     }
 
-    /** Adds a connection. If it returns false, there are enough, and the caller closes the connection. */
+    /** Adds a connection. If it returns false, the caller closes the connection. */
     public boolean offer(EndpointState endpoint, C connection, long nowNanos) {
         ArrayDeque<C> pool = pools.get(endpoint);
         if (pool == null) {
@@ -82,6 +90,16 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             pools.put(endpoint, pool);
         }
         if (pool.size() >= MAX_IDLE || idleCount >= MAX_IDLE_PER_LOOP) {
+            return false;
+        }
+        BlockedWorker worker = endpoint.blockedWorker();
+        if (!connection.reused()) {
+            worker.served();
+        }
+        if (!pool.isEmpty()) {
+            worker.servesSeveral();
+        } else if (unwanted < MAX_UNWANTED && worker.wantsClose(nowNanos)) {
+            unwanted++;
             return false;
         }
         idleCount++;
@@ -100,12 +118,18 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
 
     @Override
     public void sweep(long nowNanos) {
+        unwanted = 0;
         pools.entrySet().removeIf(entry -> {
             boolean retired = entry.getKey().retired();
             if (retired) {
                 closeAll(entry.getValue());
             } else {
                 closeOld(entry.getValue(), nowNanos, MAX_IDLE_NANOS);
+                if (!entry.getValue().isEmpty()
+                        && entry.getKey().blockedWorker().noteIdle(nowNanos)) {
+                    idleCount--;
+                    entry.getValue().removeFirst().close();
+                }
             }
             return retired;
         });

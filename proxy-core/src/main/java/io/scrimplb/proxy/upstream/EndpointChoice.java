@@ -2,6 +2,8 @@ package io.scrimplb.proxy.upstream;
 
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.transport.Loop;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** Chooses an endpoint for a request. The balancer decides; this class knows when another one, or to wait, is better than its choice. */
@@ -25,7 +27,7 @@ public final class EndpointChoice {
         }
         if (first == null
                 || !first.state().health().stall().isStalled()
-                || among.balancer().binds()) {
+                || among.balancer().session(pick) == first) {
             return first;
         }
         int tried = pick.tried();
@@ -35,12 +37,36 @@ public final class EndpointChoice {
             other = among.balancer().pick(pick);
         }
         pick.keepTried(tried);
-        return other != null && other.fit() ? other : first;
+        // A slow request is no reason to show a client another version.
+        return other != null
+                        && other.fit()
+                        && (!among.balancer().dividesClients()
+                                || other.version().equals(first.version()))
+                ? other
+                : first;
     }
 
-    /** Whether the endpoint is not fit, and one that is fit is only full. */
+    /** Whether the endpoint is not fit, and a better one is only full or is being checked. */
     static boolean isWorthWaiting(Upstream among, Pick pick, Endpoint found) {
-        return among.isLimited() && !found.fit() && among.endpoints().stream().anyMatch(pick::awaits);
+        if (found.fit()) {
+            return false;
+        }
+        if (among.balancer().session(pick) == found) {
+            return isBeingChecked(among, pick, found);
+        }
+        return (among.isLimited() && among.endpoints().stream().anyMatch(pick::awaits))
+                || (pick.standing(found) < Pick.DOUBTED
+                        && among.endpoints().stream()
+                                .anyMatch(one -> one.weight() > 0 && isBeingChecked(among, pick, one)));
+    }
+
+    /** Whether a request can wait for an endpoint's first health check. It never fails because of that wait. */
+    private static boolean isBeingChecked(Upstream among, Pick pick, Endpoint endpoint) {
+        long patienceNanos = among.limits().maxWait().toNanos() / 2;
+        return endpoint.state().health().becameUncheckedAfter(pick.nowNanos() - patienceNanos)
+                && !pick.excludes(endpoint)
+                && patienceNanos >= TimeUnit.MILLISECONDS.toNanos(2 * Loop.SWEEP_MILLIS)
+                && among.queue().size() < among.limits().maxWaiting();
     }
 
     /**
@@ -52,7 +78,9 @@ public final class EndpointChoice {
             boolean otherVersion = pick.isVersionChosen()
                     ? !pick.admits(endpoint)
                     : among.balancer().keepsWaiting(endpoint, nowNanos);
-            if (endpoint.state().health().disabled() || otherVersion) {
+            if (endpoint.state().health().disabled()
+                    || otherVersion
+                    || (endpoint.weight() == 0 && among.balancer().session(pick) != endpoint)) {
                 // A person or a roll-out decided that, so it does not change in a moment.
                 unusable++;
             } else if (endpoint.state().health().ejection().mayBeRestarting(nowNanos)) {

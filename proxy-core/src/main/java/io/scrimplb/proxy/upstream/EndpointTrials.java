@@ -19,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * write, one of them reads. Thread-safe.
  */
 public final class EndpointTrials {
-    /** An answer is late after this time to its first byte. Whether it is unusually late depends on the other endpoints. */
-    public static final long LATE_NANOS = 1_000_000_000L;
 
     private static final int SERVER_ERROR = 500;
 
@@ -30,19 +28,19 @@ public final class EndpointTrials {
     /**
      * An endpoint to look at.
      *
-     * @param suspicion {@link EjectionReason#SILENT} if it has to be asked whether it works, or else what to compare with the other
-     *     endpoints
+     * @param suspicion {@link EjectionReason#SILENT} if it has to be asked whether it works, or else its errors are compared with
+     *     those of the other endpoints
      */
     public record Case(Upstream upstream, Endpoint endpoint, EjectionReason suspicion) {}
 
     /** An attempt has ended without a response. */
-    void failed(Upstream upstream, Endpoint endpoint, Outcome outcome, long nowNanos) {
+    public void failed(Upstream upstream, Endpoint endpoint, Outcome outcome, long nowNanos) {
         EndpointHealth health = endpoint.state().health();
-        if (outcome == Outcome.RESET || outcome == Outcome.TIMEOUT) {
-            if (hasOthers(upstream) && health.stall().failed(nowNanos)) {
+        if (outcome == Outcome.RESET) {
+            if (hasOthers(upstream) && health.stall().reset(nowNanos)) {
                 open.add(new Case(upstream, endpoint, EjectionReason.SILENT));
             }
-        } else if (health.ejection().ended(outcome, nowNanos)) {
+        } else if (outcome != Outcome.TIMEOUT && health.ejection().ended(outcome, nowNanos)) {
             eject(upstream, endpoint);
         }
     }
@@ -61,26 +59,20 @@ public final class EndpointTrials {
     /**
      * A response has begun.
      *
-     * @param tookNanos time from the end of the request
      * @param client the client's address
      */
-    void responded(
-            @Nullable Upstream upstream,
-            Endpoint endpoint,
-            int status,
-            long tookNanos,
-            InetAddress client,
-            long nowNanos) {
+    void responded(@Nullable Upstream upstream, Endpoint endpoint, int status, InetAddress client, long nowNanos) {
+
         EndpointHealth health = endpoint.state().health();
         if (health.stall().isStalled()) {
             health.stall().answered();
-            health.ejection().answered(nowNanos);
         }
-        if ((status >= SERVER_ERROR || tookNanos > LATE_NANOS) && upstream != null && hasOthers(upstream)) {
-            EjectionReason suspicion = status >= SERVER_ERROR ? EjectionReason.ERRORS : EjectionReason.SLOW;
+        health.ejection().answered(nowNanos);
+        if (status >= SERVER_ERROR && upstream != null && hasOthers(upstream)) {
+
             long responses = endpoint.state().counters().responses();
-            if (health.badAnswers(suspicion).add(client, responses, nowNanos)) {
-                open.add(new Case(upstream, endpoint, suspicion));
+            if (health.errors().add(client, responses, nowNanos)) {
+                open.add(new Case(upstream, endpoint, EjectionReason.ERRORS));
             }
         }
     }

@@ -110,7 +110,7 @@ class SplitBalancerTest {
         Balancer gate = balancer(0, true);
         switch (how) {
             case "refuses" -> health(old).ejection().ended(Outcome.REFUSED, 0);
-            case "hangs" -> health(old).ejection().eject(EjectionReason.SILENT, 0);
+            case "hangs" -> health(old).ejection().eject(EjectionReason.SILENT, -60 * SECOND);
             case "drains" -> health(old).administered(AdminState.DRAINING);
             case "leaves" -> health(old).member(false, true);
             default -> health(old).reported(false, false, false);
@@ -162,6 +162,7 @@ class SplitBalancerTest {
         Request session =
                 new Request(Request.ANY.client(), null, cookie.substring(cookie.indexOf('=') + 1, cookie.indexOf(';')));
 
+        health(next).ejection().eject(EjectionReason.SILENT, 0);
         assertThat(choose(balancer(0, false), session)).isSameAs(next);
         Balancer gate = balancer(0, true);
         assertThat(choose(gate, session)).isSameAs(old);

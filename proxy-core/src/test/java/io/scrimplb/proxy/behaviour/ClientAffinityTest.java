@@ -162,4 +162,53 @@ class ClientAffinityTest {
 
         assertThat(reached).hasSize(1);
     }
+
+    @Test
+    void anEndpointWithWeightZeroKeepsItsClientsAndGetsNoNewOnes() throws IOException {
+        proxy.start(web(STICKY, a));
+        String cookie = cookieOf(get(proxy.entry(), "/"));
+
+        proxy.swap(SpecBuilder.web()
+                .upstream(
+                        "app",
+                        STICKY,
+                        SpecBuilder.endpoint(a.address(), 0, false),
+                        SpecBuilder.endpoint(b.address(), 1, false))
+                .route("*", "/", "app"));
+
+        for (int i = 0; i < 4; i++) {
+            assertThat(get(proxy.entry(), "/", "Cookie: " + cookie).text()).isEqualTo("a");
+            assertThat(get(proxy.entry(), "/").text()).isEqualTo("b");
+        }
+    }
+
+    @Test
+    void noSharedCacheMayStoreTheCookie() throws IOException {
+        proxy.start(web(
+                STICKY,
+                proxy.with(HttpEndpoint.start(exchange ->
+                        exchange.send(200, "", exchange.head().value("X-Lines").split("&"))))));
+
+        for (String shared : List.of(
+                "Cache-Control: Public",
+                "Cache-Control: max-age=60",
+                "Cache-Control: max-age=0, s-maxage=9",
+                "Cache-Control: private&CDN-Cache-Control: max-age=60",
+                "Expires: Fri, 01 Jan 2100 00:00:00 GMT")) {
+            assertThat(get(proxy.entry(), "/", "X-Lines: " + shared).head().has("Set-Cookie"))
+                    .as(shared)
+                    .isFalse();
+        }
+        for (String own : List.of(
+                "ETag: \"1\"",
+                "Expires: 0",
+                "Cache-Control: no-cache",
+                "Cache-Control: private, max-age=60",
+                "Cache-Control: max-age=60&Set-Cookie: login=1")) {
+            assertThat(get(proxy.entry(), "/", "X-Lines: " + own).head().lines())
+                    .as(own)
+                    .anyMatch(line -> line.contains("scrimp-app="))
+                    .anyMatch(line -> line.contains("private"));
+        }
+    }
 }

@@ -7,16 +7,22 @@ import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.MachineDelay;
-import io.scrimplb.testing.CapturedLog;
+import io.scrimplb.proxy.partners.ResettingEndpoint;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.SiteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -62,8 +68,16 @@ final class HangingEndpointTest {
     }
 
     @Test
-    void oneOfThreeThatHangsGetsThreeRequestsAtMostAndComesBackByItself() {
-        proxy.start(SpecBuilder.webTo(hanging(target -> hangs).address(), good().address(), good().address()));
+    void oneOfThreeThatHangsGetsFewRequestsWhichAreRepeatedOnDemandAndComesBackByItself() {
+        List<EndpointSpec> endpoints = Stream.of(hanging(target -> hangs), good(), good())
+                .map(one -> SpecBuilder.endpoint(one.address(), 100, false))
+                .toList();
+        HealthSpec retrying = new HealthSpec(
+                Optional.empty(), 50, Duration.ZERO, Optional.of(Duration.ofSeconds(1)), SiteSpec.UNKNOWN);
+        proxy.start(SpecBuilder.web()
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, endpoints).with(retrying))
+                .route("*", "/", "app")
+                .firstByte(Duration.ofSeconds(3)));
         send(6);
         hangs = true;
         got.set(0);
@@ -74,6 +88,7 @@ final class HangingEndpointTest {
         Duration limit = delay.added(Duration.ofSeconds(4));
         assertThat(times).allSatisfy(time -> assertThat(time).isLessThan(limit));
         assertThat(got).hasValueBetween(1, 3);
+        await().until(() -> !proxy.server().failing().isEmpty());
         assertThat(proxy.server().failing()).extracting(FailingEndpoint::reason).containsExactly(EjectionReason.SILENT);
 
         hangs = false;
@@ -100,57 +115,13 @@ final class HangingEndpointTest {
         assertThat(got).hasValue(1);
     }
 
-    /** An endpoint whose home page takes longer than the proxy waits for an answer to its question. */
-    private HttpEndpoint withSlowHomePage(HttpEndpoint.Handler other) {
-        return proxy.with(HttpEndpoint.start(exchange -> {
-            if (exchange.target().equals(PacedRequests.TARGET)) {
-                got.incrementAndGet();
-                other.handle(exchange);
-            } else {
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1_500));
-                exchange.send(200, "home");
-            }
-        }));
-    }
-
     @Test
-    void anEndpointThatAnswersClientsIsNotPutAsideForItsSlowHomePage() {
-        HttpEndpoint slow = withSlowHomePage(exchange -> {
-            try {
-                release.await(100, TimeUnit.SECONDS);
-            } catch (InterruptedException e) {
-                throw new IOException(e);
-            }
-            exchange.send(200, "late");
-        });
-        proxy.start(SpecBuilder.webTo(slow.address(), good().address()));
-        try (CapturedLog log = new CapturedLog()) {
-            CompletableFuture<Void> waiting = CompletableFuture.runAsync(() -> send(2));
+    void anEndpointThatClosesAllConnectionsIsPutAside() {
+        proxy.start(SpecBuilder.webTo(proxy.with(ResettingEndpoint.start()).address(), good().address()));
+        send(2);
 
-            await().until(() -> slow.requests() >= 2);
-            release.countDown();
-            waiting.join();
-
-            await().during(Duration.ofSeconds(2))
-                    .until(() -> proxy.server().failing().isEmpty());
-            assertThat(log.lines("gets no requests")).isEmpty();
-        }
-    }
-
-    @Test
-    void anEndpointWithASlowHomePageComesBackAfterAFailure() {
-        HttpEndpoint slow = withSlowHomePage(exchange -> {
-            throw new IOException("closes the connection");
-        });
-        proxy.start(SpecBuilder.webTo(slow.address(), good().address()));
-
-        await().until(() -> {
-            PacedRequests.send(proxy);
-            return got.get() > 0;
-        });
-
-        await().until(() -> !proxy.server().failing().isEmpty());
-        await().atMost(Duration.ofSeconds(20))
-                .until(() -> proxy.server().failing().isEmpty());
+        await().untilAsserted(() -> assertThat(proxy.server().failing())
+                .extracting(FailingEndpoint::reason)
+                .containsExactly(EjectionReason.CLOSING));
     }
 }

@@ -18,6 +18,8 @@ import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
@@ -31,14 +33,18 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 final class HealthCheckTest {
@@ -138,6 +144,32 @@ final class HealthCheckTest {
         assertThat(seen.element().lines())
                 .contains("Host: shop.example", "User-Agent: scrimp-health-check", "Connection: close");
         assertThat(endpoint.open()).isLessThan(3);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void checkHasTheHeaderFieldsOfAClientsRequest(boolean http2) throws IOException {
+        Map<String, List<String>> seen = new ConcurrentHashMap<>();
+        HttpEndpoint endpoint = endpoint(exchange -> {
+            seen.put(
+                    exchange.target(),
+                    exchange.head().lines().stream()
+                            .map(line -> line.replaceAll("(?i)(x-request-id|x-forwarded-port):.*", "$1"))
+                            .toList());
+            exchange.send(200, "");
+        });
+        if (http2) {
+            proxy.endpointsOverHttp2();
+        }
+        proxy.start(checked(endpoint.address())
+                .filters(new HeadersSpec(
+                        new HeaderEditSpec(Map.of("X-Key", "secret"), Map.of(), List.of()), HeaderEditSpec.NONE))
+                .http(SpecBuilder.WEB, SpecBuilder.anyPort())
+                .route("*", "/", "app"));
+
+        proxy.client().get("shop.example", "/");
+
+        await().untilAsserted(() -> assertThat(seen.get("/healthz")).containsAll(seen.get("/")));
     }
 
     @Test
@@ -256,7 +288,7 @@ final class HealthCheckTest {
     }
 
     @Test
-    void endpointThatWantsAProxyHeaderGetsOneWithoutAClient() {
+    void endpointThatWantsAProxyHeaderGetsTheAddressOfTheProxy() {
         for (ProxyProtocol version : List.of(ProxyProtocol.V1, ProxyProtocol.V2)) {
             ProxyHeaderEndpoint endpoint = proxy.with(ProxyHeaderEndpoint.http());
             ConnectionSpec connection = new ConnectionSpec(EndpointProtocol.HTTP, EndpointTlsSpec.DEFAULT, version);
@@ -267,7 +299,7 @@ final class HealthCheckTest {
             }
             await().atMost(LIMIT).until(() -> endpoint.told().size() > 3);
 
-            assertThat(endpoint.told()).containsOnly(version == ProxyProtocol.V1 ? "V1 UNKNOWN" : "V2 20/0");
+            assertThat(endpoint.told()).allMatch(told -> told.startsWith(version.name()) && told.contains("127.0.0.1"));
             assertThat(unhealthy()).isEmpty();
         }
     }

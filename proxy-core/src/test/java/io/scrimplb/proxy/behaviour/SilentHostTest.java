@@ -5,7 +5,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
-import io.scrimplb.proxy.partners.ResettingEndpoint;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.transport.Loop;
@@ -56,12 +55,10 @@ class SilentHostTest {
         return accepted.get(10, TimeUnit.SECONDS);
     }
 
-    private SpecBuilder among(boolean suspected, InetSocketAddress... before) {
+    private SpecBuilder among(boolean suspected) {
         SpecBuilder.Endpoints endpoints =
                 new SpecBuilder.Endpoints(SpecBuilder.web(), "app", BalancePolicy.ROUND_ROBIN);
-        for (InetSocketAddress address : before) {
-            endpoints.endpoint(address, 100, false);
-        }
+
         return endpoints
                 .endpoint(slowAddress, 100, suspected)
                 .endpoint(good.address(), 100, false)
@@ -81,42 +78,20 @@ class SilentHostTest {
     }
 
     @Test
-    void aRequestThatCannotBeRepeatedEndsWhenItsHostIsFoundSilent() throws Exception {
+    void aFullBacklogDoesNotEndARequest() throws Exception {
         ServerSocket host = proxy.with(SilentAddress.listen());
         InetSocketAddress address = (InetSocketAddress) host.getLocalSocketAddress();
         proxy.start(SpecBuilder.webTo(address));
         RawClient client = proxy.client().send(POST);
-        assertThat(proxy.with(host.accept()).getInputStream().read()).isEqualTo('P');
+        Socket worker = proxy.with(host.accept());
+        assertThat(worker.getInputStream().read()).isEqualTo('P');
         proxy.with(SilentAddress.of(host));
 
         assertThat(accepts(address)).isFalse();
 
-        // The client's patience is shorter than the proxy's timeout for an answer.
-        assertThat(client.response("POST").status()).isEqualTo(504);
-    }
-
-    @Test
-    void aHostThatHasAnsweredSinceAProbeBeganKeepsItsRequests() throws Exception {
-        ServerSocket host = proxy.with(SilentAddress.listen());
-        InetSocketAddress address = (InetSocketAddress) host.getLocalSocketAddress();
-        proxy.start(SpecBuilder.webTo(address));
-        RawClient quick = proxy.client().send(POST);
-        Socket first = proxy.with(host.accept());
-        assertThat(first.getInputStream().read()).isEqualTo('P');
-        RawClient late = proxy.client().send(POST);
-        Socket second = proxy.with(host.accept());
-        assertThat(second.getInputStream().read()).isEqualTo('P');
-        proxy.with(SilentAddress.of(host));
-
-        CompletableFuture<Boolean> accepted = new CompletableFuture<>();
-        proxy.server().reach(address, Duration.ofSeconds(5), accepted::complete);
-        first.getOutputStream().write(DONE);
-        assertThat(quick.response("POST").status()).isEqualTo(204);
-        assertThat(accepted.get()).isFalse();
-
-        await().during(LOOKS).until(() -> proxy.server().activeExchanges() == 1);
-        second.getOutputStream().write(DONE);
-        assertThat(late.response("POST").status()).isEqualTo(204);
+        assertThat(client.silentFor(LOOKS)).isTrue();
+        worker.getOutputStream().write(DONE);
+        assertThat(client.response("POST").status()).isEqualTo(204);
     }
 
     @Test
@@ -138,23 +113,10 @@ class SilentHostTest {
     }
 
     @Test
-    void aSuspectedEndpointLosesWhatCanBeRepeatedElsewhere() throws Exception {
+    void aSuspectedEndpointKeepsItsRequests() throws Exception {
         proxy.start(among(false));
         RawClient client = sent("GET");
         proxy.swap(among(true));
-        assertThat(client.response("GET").text()).isEqualTo("good");
-        answer.complete("slow");
-    }
-
-    @Test
-    void aSuspectedEndpointKeepsARequestThatHasNoTryLeft() throws Exception {
-        InetSocketAddress[] resetting = {
-            proxy.with(ResettingEndpoint.start()).address(),
-            proxy.with(ResettingEndpoint.start()).address()
-        };
-        proxy.start(among(false, resetting));
-        RawClient client = sent("GET");
-        proxy.swap(among(true, resetting));
         assertAnsweredByTheSame(client, "GET");
     }
 }

@@ -55,16 +55,14 @@ class WaitingVersionTest {
     }
 
     @Test
-    void itServesWhenTheOldVersionHangs() throws IOException {
+    void aBusyOldVersionDoesNotLetItIn() throws IOException {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         start(proxy.with(HttpEndpoint.start(
                 exchange -> ended.completeOnTimeout(null, 80, TimeUnit.SECONDS).join())));
         try {
             proxy.client().head("GET / HTTP/1.1", "Host: a.test");
 
-            await().atMost(Duration.ofSeconds(60)).until(() -> factsOfNew().isEmpty());
-
-            assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("new");
+            await().during(Duration.ofSeconds(2)).until(() -> !factsOfNew().isEmpty());
         } finally {
             ended.complete(null);
         }

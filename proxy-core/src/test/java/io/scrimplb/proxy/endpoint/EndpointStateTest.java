@@ -11,16 +11,6 @@ final class EndpointStateTest {
     private final long start = System.nanoTime();
 
     @Test
-    void anEndpointThatAcceptsAConnectionIsHeard() {
-        assertThat(state.isHeardSince(start)).isFalse();
-
-        state.connected(start + 1);
-
-        assertThat(state.isHeardSince(start)).isTrue();
-        assertThat(state.isHeardSince(start + 2)).isFalse();
-    }
-
-    @Test
     void aFaultIsToldOnceUntilItChanges() {
         long later = start + EndpointState.FAULT_QUIET_NANOS;
 

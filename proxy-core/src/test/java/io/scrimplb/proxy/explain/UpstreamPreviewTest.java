@@ -15,6 +15,7 @@ import io.scrimplb.proxy.explain.Explanation.EndpointStep;
 import io.scrimplb.proxy.explain.Explanation.Objection;
 import io.scrimplb.proxy.explain.Explanation.UpstreamStep;
 import io.scrimplb.proxy.health.EjectionReason;
+import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.BalancePolicy;
@@ -181,7 +182,7 @@ final class UpstreamPreviewTest {
         Endpoint suspected = endpoint(1, 100);
         Endpoint ejected = endpoint(2, 100);
         suspected.state().health().member(true, false);
-        ejected.state().health().ejection().eject(EjectionReason.UNREACHABLE, loop.tick());
+        ejected.state().health().ejection().ended(Outcome.REFUSED, loop.tick());
         Upstream upstream = upstream(policy, QueueSpec.DEFAULT, suspected, ejected);
 
         assertTrue(upstream);
@@ -230,7 +231,7 @@ final class UpstreamPreviewTest {
         endpoint.state().health().member(true, true);
         endpoint.state().health().reported(false, true, false);
         endpoint.state().health().administered(AdminState.DISABLED);
-        endpoint.state().health().ejection().eject(EjectionReason.SLOW, System.nanoTime());
+        endpoint.state().health().ejection().eject(EjectionReason.ERRORS, System.nanoTime());
         endpoint.state().attemptBegun();
         Upstream upstream = upstream(BalancePolicy.P2C, new QueueSpec(1, 10, Duration.ofSeconds(1)), endpoint);
 

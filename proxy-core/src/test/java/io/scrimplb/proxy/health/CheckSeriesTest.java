@@ -19,7 +19,7 @@ final class CheckSeriesTest {
     private final CheckSeries series = new CheckSeries(new Random(SEED), false);
 
     private boolean add(boolean passed) {
-        return series.add(passed, false, SPEC);
+        return series.add(passed ? Outcome.ANSWERED : Outcome.BAD_RESPONSE, SPEC);
     }
 
     private void fail() {
@@ -88,7 +88,7 @@ final class CheckSeriesTest {
             long now = one.firstDelayNanos(SPEC);
             while (now < tenths * SECOND / 10) {
                 perTenth[(int) (now * 10 / SECOND)]++;
-                one.add(true, false, SPEC);
+                one.add(Outcome.ANSWERED, SPEC);
                 now += one.nextDelayNanos(SPEC, true);
             }
         }
@@ -114,19 +114,23 @@ final class CheckSeriesTest {
     }
 
     @Test
-    void oneRefusedConnectionIsEnoughOnTheHostOfTheApplication() {
-        CheckSeries local = new CheckSeries(new Random(SEED), true);
-        local.add(true, false, SPEC);
+    void oneRefusedConnectionIsEnough() {
+        assertThat(series.add(Outcome.REFUSED, SPEC)).isTrue();
+    }
 
-        assertThat(local.add(false, true, SPEC)).isTrue();
-        assertThat(series.add(false, true, SPEC)).isFalse();
+    @Test
+    void theFirstAnswerDecidesButALateCheckDoesNot() {
+        series.restart();
+        assertThat(series.add(Outcome.TIMEOUT, SPEC)).isFalse();
+        assertThat(add(true)).isTrue();
+        assertThat(series.healthy()).isTrue();
     }
 
     @Test
     void failuresOnTheHostOfTheApplicationCountOnlyAfterASuccess() {
         CheckSeries local = new CheckSeries(new Random(SEED), true);
         for (int i = 0; i < 10; i++) {
-            assertThat(local.add(false, true, SPEC)).isFalse();
+            assertThat(local.add(Outcome.REFUSED, SPEC)).isFalse();
         }
 
         assertThat(local.healthy()).isTrue();

@@ -16,6 +16,7 @@ final class EndpointFactsTest {
         assertThat(health.facts()).isEmpty();
 
         health.member(true, true);
+        health.requireCheck();
         health.reported(false, true, false);
         health.administered(AdminState.DISABLED);
         health.ejection().ended(Outcome.REFUSED, 1);
@@ -24,6 +25,7 @@ final class EndpointFactsTest {
         assertThat(health.facts()).containsOnlyKeys(EnumSet.complementOf(EnumSet.of(EndpointFact.WAITING)));
 
         health.member(false, false);
+        health.checked(null);
         health.reported(false, false, true);
         health.administered(AdminState.ENABLED);
         health.ejection().connected(2);

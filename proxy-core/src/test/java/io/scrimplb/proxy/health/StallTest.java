@@ -20,18 +20,18 @@ final class StallTest {
                 questions++;
                 if (works) {
                     stall.works(now);
+                    stall.endWatch();
                 }
             }
         }
     }
 
     @Test
-    void anEndpointThatAnswersNothingIsPassedOverAtOnceAndAskedSoon() {
+    void anEndpointThatAnswersNothingIsPassedOverAtOnceAndWatchedByOne() {
         wait(1, 0, false);
         assertThat(stall.isStalled()).isTrue();
-        assertThat(questions).isZero();
-
-        wait(1, 0, false);
+        wait(100, 0, false);
+        assertThat(stall.endWatch()).isFalse();
         assertThat(questions).isEqualTo(1);
 
         stall.answered();

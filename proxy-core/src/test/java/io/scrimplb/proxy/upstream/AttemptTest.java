@@ -9,11 +9,13 @@ import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.health.RetryBudget;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
+import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
@@ -25,11 +27,15 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Requests for endpoints that take one at a time. */
 @Timeout(30)
@@ -205,15 +211,47 @@ final class AttemptTest {
         assertThat(later.next()).isSameAs(own);
     }
 
-    @Test
-    void aLostPacketDoesNotEndTheSessionsOfAnEndpoint() {
-        attempt.of(upstream(STICKY, queue, one, other));
-        Endpoint own = attempt.next();
-        assertThat(own).isNotNull();
+    private static Stream<BalancePolicy> withSessions() {
+        return Stream.of(STICKY, new BalancePolicy.Hash(HashKey.CLIENT));
+    }
 
-        assertThat(attempt.isSlow(own, Duration.ofMillis(1_200).toNanos(), 1)).isFalse();
-        assertThat(own.fit()).isTrue();
-        assertThat(attempt.isSlow(own, Duration.ofSeconds(2).toNanos(), 1)).isTrue();
-        assertThat(own.fit()).isFalse();
+    /** Sends a client's first request, which stays in flight. Returns its second one. */
+    private Attempt secondRequest(BalancePolicy policy) {
+        Upstream upstream = upstream(policy, queue, one, other);
+        attempt.of(upstream);
+        attempt.describe(new WithCookie(""));
+        attempt.next();
+        String cookie = Objects.requireNonNullElse(attempt.cookie(), "=;");
+        Attempt later = new Attempt(loop, new EndpointTrials());
+        later.of(upstream);
+        later.describe(new WithCookie(cookie.substring(cookie.indexOf('=') + 1, cookie.indexOf(';'))));
+        return later;
+    }
+
+    @ParameterizedTest
+    @MethodSource("withSessions")
+    void noGuessMovesASession(BalancePolicy policy) {
+        Attempt later = secondRequest(policy);
+        Endpoint own = Objects.requireNonNull(attempt.endpoint());
+        own.state().health().member(true, false);
+        own.state().health().ejection().eject(EjectionReason.SILENT, loop.now());
+        own.state().slowStart(new SlowStart(loop.now(), Duration.ofHours(1).toNanos()));
+
+        assertThat(later.next()).as("while it is full").isNull();
+        attempt.end(Outcome.ANSWERED);
+        assertThat(later.next()).isSameAs(own);
+        assertThat(later.isSlow(own, Duration.ofMillis(1_200).toNanos(), 1))
+                .as("after a lost packet")
+                .isFalse();
+    }
+
+    @ParameterizedTest
+    @MethodSource("withSessions")
+    void aSessionLeavesAnEndpointThatRefusesConnections(BalancePolicy policy) {
+        Attempt later = secondRequest(policy);
+        Endpoint own = attempt.endpoint();
+        attempt.end(Outcome.REFUSED);
+
+        assertThat(later.next()).isNotNull().isNotSameAs(own);
     }
 }

@@ -1,0 +1,66 @@
+package io.scrimplb.proxy.http;
+
+import io.netty.handler.codec.DateFormatter;
+import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.util.Date;
+import java.util.Locale;
+import java.util.StringJoiner;
+import java.util.regex.Pattern;
+
+/** Keeps a cookie of the proxy out of shared caches, which would give it to all their clients (RFC 9111, 7.3). */
+public final class SharedCaching {
+    private static final Pattern PRIVATE = Pattern.compile("(^|,)\\s*+(private|no-store)\\s*+(,|$)");
+    private static final Pattern SHARED = Pattern.compile("(^|,)\\s*+(public|(s-maxage|max-age)=\"?0*+[1-9])");
+    private static final HeaderEdit ADD_PRIVATE = HeaderEdit.add("Cache-Control", "private");
+    private static final HeaderEdit SET_PRIVATE = HeaderEdit.set("Cache-Control", "private");
+
+    private SharedCaching() {}
+
+    /**
+     * Forbids shared caches to store a response, unless the application means it for them. They may also store one that says nothing
+     * (RFC 9111, 4.2.2). A response with a cookie of the application may begin a session, so it becomes private too.
+     *
+     * @param edits the changes to the response so far; gets the new one
+     * @return whether the response is private now
+     */
+    public static boolean makePrivate(ResponseHead head, HeaderEdits edits) {
+        // A CDN prefers these to Cache-Control (RFC 9213).
+        if (SHARED.matcher(value("cdn-cache-control", head, edits) + ',' + value("surrogate-control", head, edits))
+                .find()) {
+            return false;
+        }
+        String control = value("cache-control", head, edits);
+        if (PRIVATE.matcher(control).find()) {
+            return true;
+        }
+        Date expires = DateFormatter.parseHttpDate(value("expires", head, edits));
+        boolean shared = SHARED.matcher(control).find()
+                || (expires != null && expires.toInstant().isAfter(Instant.now()));
+        if (shared && value("set-cookie", head, edits).isEmpty()) {
+            return false;
+        }
+        edits.put(shared ? SET_PRIVATE : ADD_PRIVATE);
+        return true;
+    }
+
+    /** All values of a field as the client gets them, in lower case and separated by commas. */
+    private static String value(String name, ResponseHead head, HeaderEdits edits) {
+        StringJoiner all = new StringJoiner(",");
+        for (int i = 0; i < head.lines.count; i++) {
+            if (Ascii.equals(head.bytes, head.lines.nameStart[i], head.lines.nameEnd[i], name)
+                    && head.passes(i, edits)) {
+                all.add(head.value(i));
+            }
+        }
+        for (int i = 0; i < edits.count(); i++) {
+            HeaderEdit edit = edits.get(i);
+            if (edit.name().equals(name) && edit.line().length > 0) {
+                all.add(new String(edit.line(), StandardCharsets.ISO_8859_1)
+                        .substring(name.length() + 1)
+                        .strip());
+            }
+        }
+        return all.toString().toLowerCase(Locale.ROOT);
+    }
+}

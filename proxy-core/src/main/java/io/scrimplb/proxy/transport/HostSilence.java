@@ -1,0 +1,85 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.epoll.EpollTcpInfo;
+import io.netty.channel.uring.IoUringChannelOption;
+import io.netty.channel.uring.IoUringSocketChannel;
+import io.netty.channel.uring.IoUringTcpInfo;
+
+/**
+ * What the kernel knows about the host at the other end of a connection. A host acknowledges data and keepalive probes (RFC 9293, 3.8.4)
+ * however busy its application is. So missing acknowledgements prove what a late response or a failed connect does not.
+ */
+public enum HostSilence {
+    /** No acknowledgement is missing. Also for NIO, which cannot tell, and for a tunnel, which closes its streams when it breaks. */
+    NONE,
+    /** Some are missing, which may be a short outage. */
+    SHORT,
+    /** Nothing was acknowledged for six seconds or more. */
+    GONE;
+
+    private static final int PROBE_SECONDS = 1;
+
+    /** The largest number that Linux allows. The caller decides when to give up, not the kernel. */
+    private static final int MAX_PROBES = 127;
+
+    private static final int LOST_PROBES = 7;
+
+    /** Linux sends them after 0.2, 0.6, 1.4, 3 and 6.2 s at the earliest. */
+    private static final int LOST_RETRANSMISSIONS = 5;
+
+    /** Time for the answer to the last retransmission. */
+    private static final int ANSWER_MILLIS = 500;
+
+    /** Looks at a connection, on its event loop. The first call starts keepalive probes. Costs two system calls or more. */
+    public static HostSilence of(Channel connection) {
+        try {
+            if (connection instanceof EpollSocketChannel socket) {
+                probe(
+                        socket,
+                        EpollChannelOption.TCP_KEEPIDLE,
+                        EpollChannelOption.TCP_KEEPINTVL,
+                        EpollChannelOption.TCP_KEEPCNT);
+                EpollTcpInfo info = socket.tcpInfo();
+                return of(info.probes(), info.retransmits(), info.lastDataSent());
+            }
+            if (connection instanceof IoUringSocketChannel socket) {
+                probe(
+                        socket,
+                        IoUringChannelOption.TCP_KEEPIDLE,
+                        IoUringChannelOption.TCP_KEEPINTVL,
+                        IoUringChannelOption.TCP_KEEPCNT);
+                IoUringTcpInfo info = socket.tcpInfo();
+                return of(info.probes(), info.retransmits(), info.lastDataSent());
+            }
+            return NONE;
+        } catch (ChannelException justClosed) {
+            return SHORT;
+        }
+    }
+
+    private static HostSilence of(int probes, int retransmissions, long sentMillisAgo) {
+        if (probes >= LOST_PROBES || (retransmissions >= LOST_RETRANSMISSIONS && sentMillisAgo >= ANSWER_MILLIS)) {
+            return GONE;
+        }
+        return probes > 0 || retransmissions > 0 ? SHORT : NONE;
+    }
+
+    private static void probe(
+            Channel socket,
+            ChannelOption<Integer> idle,
+            ChannelOption<Integer> interval,
+            ChannelOption<Integer> count) {
+        if (socket.config().getOption(interval) != PROBE_SECONDS) {
+            socket.config().setOption(count, MAX_PROBES);
+            socket.config().setOption(interval, PROBE_SECONDS);
+            socket.config().setOption(ChannelOption.SO_KEEPALIVE, true);
+            // Last, because Linux then counts the time that the connection has been idle already.
+            socket.config().setOption(idle, PROBE_SECONDS);
+        }
+    }
+}

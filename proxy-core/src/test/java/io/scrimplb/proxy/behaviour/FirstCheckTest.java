@@ -1,0 +1,138 @@
+package io.scrimplb.proxy.behaviour;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.RawClient;
+import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HealthCheckSpec;
+import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.QueueSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** An endpoint gets requests only after it has passed a health check. No regular check comes during these tests. */
+@Timeout(60)
+final class FirstCheckTest {
+    @RegisterExtension
+    final ProxyFixture proxy = new ProxyFixture();
+
+    private final AtomicInteger status = new AtomicInteger(200);
+    private final HttpEndpoint starter =
+            proxy.with(HttpEndpoint.start(exchange -> exchange.send(status.get(), "starter", "Connection: close")));
+    private final HttpEndpoint steady = proxy.with(HttpEndpoint.named("steady"));
+
+    private EndpointSpec starter(AdminState state, String version) {
+        return new EndpointSpec("starter", starter.address(), 100, false, false, state, version);
+    }
+
+    private static SpecBuilder checking(String path, EndpointSpec... endpoints) {
+        HealthCheckSpec check = new HealthCheckSpec(path, Duration.ofHours(1), Duration.ofSeconds(10), 1, 3);
+        return SpecBuilder.web()
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoints))
+                        .with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)))
+                .route("*", "/", "app");
+    }
+
+    private EndpointSpec steady() {
+        return SpecBuilder.endpoint(steady.address(), 100, false);
+    }
+
+    private SpecBuilder both() {
+        return checking("/healthz", starter(AdminState.ENABLED, "1"), steady());
+    }
+
+    private void assertOnlySteadyServes() throws IOException {
+        RawClient client = proxy.client();
+        for (int i = 0; i < 10; i++) {
+            assertThat(client.get("a.test", "/").text()).isEqualTo("steady");
+        }
+    }
+
+    private void awaitStarterServes() {
+        RawClient client = proxy.client();
+        await().until(() -> client.get("a.test", "/").text().equals("starter"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void afterAStartOfTheProxy(boolean tunnel) throws IOException {
+        status.set(503);
+        (tunnel ? proxy.throughTunnel() : proxy).start(both());
+        assertOnlySteadyServes();
+
+        status.set(200);
+        awaitStarterServes();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"absent", "other version", "other check", "DRAINING", "DISABLED"})
+    void afterAChange(String before) throws IOException {
+        proxy.start(
+                switch (before) {
+                    case "absent" -> checking("/healthz", steady());
+                    case "other version" -> checking("/healthz", starter(AdminState.ENABLED, "0"), steady());
+                    case "other check" -> checking("/old", starter(AdminState.ENABLED, "1"), steady());
+                    default -> checking("/healthz", starter(AdminState.valueOf(before), "1"), steady());
+                });
+        await().until(proxy.server().healthChecks()::areAllChecked);
+        status.set(503);
+
+        proxy.swap(both());
+
+        assertOnlySteadyServes();
+    }
+
+    @Test
+    void afterARestartOfTheApplication() throws IOException {
+        proxy.start(both());
+        awaitStarterServes();
+        starter.stopAccepting();
+        RawClient client = proxy.client();
+        await().until(() -> client.get("a.test", "/").status() == 200
+                && !proxy.server().failing().isEmpty());
+
+        status.set(503);
+        starter.acceptAgain();
+        await().until(() -> proxy.server().failing().isEmpty());
+
+        assertOnlySteadyServes();
+    }
+
+    @Test
+    void anEndpointThatIsOnlySuspectedComesFirst() throws IOException {
+        status.set(503);
+        proxy.start(checking(
+                "/healthz", starter(AdminState.ENABLED, "1"), SpecBuilder.endpoint(steady.address(), 100, true)));
+
+        assertOnlySteadyServes();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 10})
+    void aSlowFirstCheckOfTheOnlyEndpointFailsNoRequest(int queueSize) throws IOException {
+        HttpEndpoint only = proxy.with(HttpEndpoint.start(exchange -> {
+            if (exchange.target().equals("/")) {
+                exchange.send(200, "served");
+            } else {
+                exchange.connectionEnded();
+            }
+        }));
+        proxy.start(checking("/healthz", SpecBuilder.endpoint(only.address(), 100, false))
+                .queue(new QueueSpec(Integer.MAX_VALUE, queueSize, Duration.ofSeconds(2))));
+
+        assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("served");
+    }
+}
