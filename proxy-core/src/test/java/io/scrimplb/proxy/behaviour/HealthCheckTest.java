@@ -156,7 +156,8 @@ final class HealthCheckTest {
                     exchange.head().lines().stream()
                             .map(line -> line.replaceAll("(?i)(x-request-id|x-forwarded-port):.*", "$1"))
                             .toList());
-            exchange.send(200, "");
+            // Else the gateway may reuse a connection that the end of a check has closed.
+            exchange.send(200, "", "Connection: close");
         });
         if (http2) {
             proxy.endpointsOverHttp2();
@@ -167,7 +168,7 @@ final class HealthCheckTest {
                 .http(SpecBuilder.WEB, SpecBuilder.anyPort())
                 .route("*", "/", "app"));
 
-        proxy.client().get("shop.example", "/");
+        assertThat(proxy.client().get("shop.example", "/").text()).isEmpty();
 
         await().untilAsserted(() -> assertThat(seen.get("/healthz")).containsAll(seen.get("/")));
     }
