@@ -77,6 +77,7 @@ http {{
       proxy_set_header X-Forwarded-Proto $scheme;
       proxy_set_header X-Forwarded-Host $http_host;
       proxy_set_header X-Forwarded-Port $server_port;
+      proxy_set_header X-Real-IP $remote_addr;
     }}
   }}
 }}
@@ -127,6 +128,7 @@ frontend web
   http-request set-header X-Forwarded-Proto https if {{ ssl_fc }}
   http-request set-header X-Forwarded-Host %[req.hdr(host)]
   http-request set-header X-Forwarded-Port %[dst_port]
+  http-request set-header X-Real-IP %[src]
   use_backend application if {{ req.hdr(host) -i {HOST} }}
 backend application
   mode http
@@ -184,6 +186,7 @@ class Caddy:
   reverse_proxy {" ".join(site.endpoints)} {{
     lb_policy round_robin
     header_up X-Forwarded-Port {port}
+    header_up X-Real-IP {{remote_host}}
     transport http {{
       dial_timeout 3s
       response_header_timeout 60s

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param portRange how many further ports to try if {@code bindPort} is taken; 0 for none
  * @param advertiseAddress address for other members to connect to; null for the bind address
  * @param advertisePort port for other members to connect to; 0 for the bound port
+ * @param applicationHeapBytes heap of a load balancer for applications; their announcements may take a part of it
  */
 public record MembershipSpec(
         String clusterName,
@@ -22,4 +23,30 @@ public record MembershipSpec(
         int bindPort,
         int portRange,
         @Nullable InetAddress advertiseAddress,
-        int advertisePort) {}
+        int advertisePort,
+        long applicationHeapBytes) {
+    /** Enough for thousands of applications. */
+    public static final long DEFAULT_APPLICATION_HEAP_BYTES = 128L << 20;
+
+    /** With {@link #DEFAULT_APPLICATION_HEAP_BYTES}. */
+    public MembershipSpec(
+            String clusterName,
+            Role role,
+            String memberName,
+            InetAddress bindAddress,
+            int bindPort,
+            int portRange,
+            @Nullable InetAddress advertiseAddress,
+            int advertisePort) {
+        this(
+                clusterName,
+                role,
+                memberName,
+                bindAddress,
+                bindPort,
+                portRange,
+                advertiseAddress,
+                advertisePort,
+                DEFAULT_APPLICATION_HEAP_BYTES);
+    }
+}

@@ -37,6 +37,9 @@ public final class JsonErrorText {
                     "Unrecognized character escape.*",
                     "a string has an invalid escape; write \\\\\\\\ for a backslash"),
             new Translation("Invalid numeric value: Leading zeroes.*", "a number must not start with 0"),
+            new Translation(
+                    "Token count.*allowed \\((\\d+).*",
+                    "too many keys, values and brackets; shorten the lists to stay within $1"),
             new Translation("Number value length.*", "a number is too long"));
 
     /** Options of the parser, such as {@code , from `StreamReadConstraints.getMaxNumberLength()`}. */

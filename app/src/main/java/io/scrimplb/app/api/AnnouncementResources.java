@@ -81,7 +81,7 @@ public final class AnnouncementResources {
     private Reply announce(AdminRequest request) throws IOException {
         try {
             Duration length = value("lease", LENGTH, request.parameter("lease").orElse(DEFAULT_LENGTH));
-            AnnouncedApplication announced = AnnouncedApplication.read(request.variable("name"), request.text());
+            AnnouncedApplication announced = read(request);
             InetAddress client = withoutZone(request.client());
             InetAddress address = announced.address().orElse(client);
             checkAddress(address, client, request.caller().claims());
@@ -101,6 +101,11 @@ public final class AnnouncementResources {
         } catch (Refusal e) {
             return e.reply;
         }
+    }
+
+    /** One at a time, since the largest body takes 2 MB while it is checked. */
+    private synchronized AnnouncedApplication read(AdminRequest request) throws ConfigException {
+        return AnnouncedApplication.read(request.variable("name"), request.text());
     }
 
     /** Otherwise a token for one server could announce another one, or take its place. */

@@ -137,7 +137,7 @@ final class ConfigChanges {
         return RevisionJson.reply(200, json);
     }
 
-    private static ObjectNode content(Configuration configuration, DocumentKey key) {
+    static ObjectNode content(Configuration configuration, DocumentKey key) {
         return configuration.content(key).map(DocumentContent::read).orElseGet(JsonNodeFactory.instance::objectNode);
     }
 

@@ -209,6 +209,8 @@ public final class ConfigResources {
     }
 
     private Reply put(AdminRequest request, DocumentKey key) throws StoreException {
+        ObjectNode sent = DocumentContent.read(request.text());
+        DroppedFilters.check(request, sent, ConfigChanges.content(store.current(), key), sent);
         return changes.save(request, key, Optional.of(request.text()), Set.of(), changes.expected(request, key));
     }
 
@@ -228,13 +230,10 @@ public final class ConfigResources {
                     Optional.ofNullable(store.current().documents().get(key)).map(Document::current);
             ObjectNode before = current.map(RevisionJson::content).orElseGet(JsonNodeFactory.instance::objectNode);
             Optional<String> basis = changes.basis(request, key, current);
+            ObjectNode after = MergePatch.apply(before, patch);
+            DroppedFilters.check(request, patch, before, after);
             try {
-                return changes.save(
-                        request,
-                        key,
-                        Optional.of(MergePatch.apply(before, patch).toString()),
-                        Set.of(),
-                        basis);
+                return changes.save(request, key, Optional.of(after.toString()), Set.of(), basis);
             } catch (StoreException e) {
                 if (e.kind() != StoreException.Kind.CHANGED || !repeats || tries == MAX_TRIES) {
                     throw e;

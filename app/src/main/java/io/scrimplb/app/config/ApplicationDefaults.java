@@ -2,7 +2,6 @@ package io.scrimplb.app.config;
 
 import io.scrimplb.app.config.schema.ConfigNode;
 import io.scrimplb.app.config.schema.ConfigNode.Mapping;
-import io.scrimplb.app.config.schema.ConfigNode.Sequence;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.DocumentParser;
 import io.scrimplb.app.config.schema.EffectiveValue;
@@ -14,7 +13,7 @@ import io.scrimplb.app.config.schema.SchemaReader;
 import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.app.config.schema.ValueType.ObjectType;
 import io.scrimplb.app.config.schema.Values;
-import java.util.ArrayList;
+import io.scrimplb.membership.wire.WireLimits;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of applications. For each key the first of these that sets it counts: the operator's document for the application, the
  * application itself, the operator's document for all applications, the configuration file of the load balancer, the built-in default.
- * Filters of an application come after those that all have.
+ * The filters of all these add up, in the opposite order.
  *
  * <p>Reads what applications set, which may come from members with join tokens: the schema of the configuration checks and bounds every
  * value. Immutable and thread-safe.
@@ -51,10 +50,8 @@ public final class ApplicationDefaults {
     }
 
     private ApplicationDefaults(Mapping fromFile, SettingsDocument above, Map<String, SettingsDocument> decided) {
-        Map<String, ConfigNode.Entry> merged = new LinkedHashMap<>(fromFile.entries());
-        merged.putAll(above.written().entries());
         this.fromFile = fromFile;
-        this.common = new Mapping(fromFile.origin(), merged);
+        this.common = above.over(fromFile);
         this.complete = above.complete();
         this.decided = Map.copyOf(decided);
         this.settings = SettingsSchema.toSettings(read(common, SettingsSchema.DEFAULTS, new ProblemList()));
@@ -64,8 +61,7 @@ public final class ApplicationDefaults {
     public ApplicationDefaults with(SharedConfig shared) {
         Map<String, SettingsDocument> documents = new HashMap<>();
         shared.applications().forEach((name, application) -> {
-            if (!application.settings().written().entries().isEmpty()
-                    || !application.settings().complete()) {
+            if (!application.settings().isEmpty()) {
                 documents.put(name, application.settings());
             }
         });
@@ -142,14 +138,21 @@ public final class ApplicationDefaults {
         boolean readable = complete && above.complete();
         if (own != null) {
             ProblemList problems = new ProblemList();
-            Optional<ConfigNode> document = new DocumentParser("settings", problems).parse(own, false);
+            // Only the load balancer's own configuration can have longer settings.
+            DocumentParser parser = own.length() > WireLimits.SETTINGS_CHARS
+                    ? DocumentParser.unlimited("settings", problems)
+                    : new DocumentParser("settings", problems);
+            Optional<ConfigNode> document = parser.parse(own, false);
             if (!problems.isEmpty() || !(document.orElse(null) instanceof Mapping mapping)) {
                 refused.accept("settings that cannot be read");
                 return Optional.empty();
             }
-            for (Map.Entry<String, ConfigNode.Entry> each :
-                    mapping.from(from).entries().entrySet()) {
-                if (above.written().entries().containsKey(each.getKey())) {
+            for (Map.Entry<String, ConfigNode.Entry> each : SettingsLayers.withoutFilters(
+                            mapping.from(from), above.removedFilters())
+                    .entries()
+                    .entrySet()) {
+                if (above.written().entries().containsKey(each.getKey())
+                        && !each.getKey().equals(SettingsSchema.FILTERS.name())) {
                     continue;
                 }
                 Optional<String> fault = fault(each.getKey(), each.getValue());
@@ -157,27 +160,14 @@ public final class ApplicationDefaults {
                     ofApplication.put(each.getKey(), each.getValue());
                 } else {
                     refused.accept(fault.get());
-                    readable &= !each.getKey().equals(SettingsSchema.FILTERS.name());
+                    readable &= !SettingsSchema.PROTECTIVE.contains(each.getKey());
                 }
             }
         }
         if (!readable) {
             return Optional.empty();
         }
-        ofApplication.putAll(above.written().entries());
-        Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(common.entries());
-        ofApplication.forEach((name, entry) -> all.merge(name, entry, ApplicationDefaults::merge));
-        return Optional.of(new Mapping(common.origin(), all));
-    }
-
-    /** Lists are filters. */
-    private static ConfigNode.Entry merge(ConfigNode.Entry common, ConfigNode.Entry own) {
-        if (!(common.value() instanceof Sequence first) || !(own.value() instanceof Sequence second)) {
-            return own;
-        }
-        List<ConfigNode> all = new ArrayList<>(first.elements());
-        all.addAll(second.elements());
-        return new ConfigNode.Entry(own.keyOrigin(), new Sequence(second.origin(), all));
+        return Optional.of(SettingsLayers.merge(above.over(new Mapping(from, ofApplication)), common));
     }
 
     /** Why a setting is not valid; empty if it is. */

@@ -56,7 +56,9 @@ final class ApplicationSchema {
                     "Host names of the application, such as www.example.com or *.example.com. Default: any.")
             .alias("domain");
     static final Key<List<String>> PATHS = Key.of(
-                    "paths", new ListType<>("paths", ScalarTypes.URL_PATH), "Path prefixes of the application.")
+                    "paths",
+                    new ListType<>("paths", ScalarTypes.PATH_PREFIX),
+                    "Path prefixes of the application. /admin covers everything below it; there are no patterns.")
             .defaultsTo("/");
     static final Key<String> VERSION = Key.of(
             "version",

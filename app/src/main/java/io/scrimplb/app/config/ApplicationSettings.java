@@ -71,6 +71,11 @@ public record ApplicationSettings(
         return !SettingsSchema.NOT_FOR_PARENTS.contains(key);
     }
 
+    /** Whether a key protects the application. */
+    public static boolean protects(String key) {
+        return SettingsSchema.PROTECTIVE.contains(key);
+    }
+
     private List<FilterSpec> filters(Predicate<FilterSpec> wanted) {
         return filters.stream().filter(wanted).toList();
     }

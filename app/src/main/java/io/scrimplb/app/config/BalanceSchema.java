@@ -49,7 +49,7 @@ final class BalanceSchema {
             HASH_KEY_TYPE,
             "For policy hash: requests with the same value go to the same endpoint. Default: client, its address.");
     static final Key<String> COST_PATH =
-            Key.of("path", ScalarTypes.URL_PATH, "Only for requests whose path starts with this.");
+            Key.of("path", ScalarTypes.PATH_PREFIX, "Only for requests whose path starts with this.");
     static final Key<String> COST_HEADER = Key.of("header", ScalarTypes.NAME, "Only for requests with this header.");
     static final Key<Double> COST_CPU =
             Key.of("cpu", ScalarTypes.CORES, "CPU cores that a request uses.").defaultsTo("0.1");

@@ -24,6 +24,9 @@ import java.util.Optional;
 
 /** Checks that values fit each other and the role of the process. Ignores values that are missing. */
 final class ConfigChecks {
+    /** Entries in one list of filters. */
+    private static final int MAX_FILTERS = 32;
+
     private final ProblemList problems;
 
     ConfigChecks(ProblemList problems) {
@@ -153,6 +156,13 @@ final class ConfigChecks {
     /** @param key of a list of filters whose values are valid by themselves */
     private void checkFilters(Values values, Key<List<Values>> key) {
         if (!problems.isEmpty()) {
+            return;
+        }
+        if (values.need(key).size() > MAX_FILTERS) {
+            problems.add(
+                    values,
+                    key,
+                    "has more than " + MAX_FILTERS + " entries; one entry can have many networks and headers");
             return;
         }
         for (Values entry : values.need(key)) {

@@ -104,7 +104,7 @@ public final class ConfigLoader {
         }
         String name = file.get().toString();
         Optional<ConfigNode> root = SourceFile.read(file.get(), new ValueOrigin.InFile(name, 0, 0), "", problems)
-                .flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
+                .flatMap(text -> DocumentParser.unlimited(name, problems).parse(text, DocumentParser.isYaml(name)))
                 .map(substitution::apply);
         if (root.isEmpty()) {
             return Mapping.empty(new ValueOrigin.InFile(name, 0, 0));

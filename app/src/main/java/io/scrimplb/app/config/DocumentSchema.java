@@ -94,7 +94,7 @@ final class DocumentSchema {
     private DocumentSchema() {}
 
     private static ObjectType application() {
-        List<Key<?>> keys = new ArrayList<>(List.of(MAINTENANCE, ENDPOINTS));
+        List<Key<?>> keys = new ArrayList<>(List.of(MAINTENANCE, ENDPOINTS, FilterSchema.REMOVE_FILTERS));
         keys.addAll(SettingsSchema.OWN);
         return new ObjectType(false, keys);
     }
@@ -104,7 +104,9 @@ final class DocumentSchema {
         kinds.put(APPLICATIONS, APPLICATION);
         kinds.put(MEMBERS, ObjectType.optional(STATE));
         kinds.put(STATIC_BACKENDS, STATIC_BACKEND);
-        kinds.put(DEFAULTS, new ObjectType(false, SettingsSchema.DEFAULTS));
+        List<Key<?>> defaults = new ArrayList<>(SettingsSchema.DEFAULTS);
+        defaults.add(FilterSchema.REMOVE_FILTERS);
+        kinds.put(DEFAULTS, new ObjectType(false, defaults));
         return kinds;
     }
 

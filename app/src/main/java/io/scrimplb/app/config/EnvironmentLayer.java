@@ -163,7 +163,7 @@ final class EnvironmentLayer {
             return Optional.empty();
         }
         if (json && (object || list)) {
-            return new DocumentParser(origin.toString(), problems).parse(value, false);
+            return DocumentParser.unlimited(origin.toString(), problems).parse(value, false);
         }
         return Optional.of(list ? Sequence.ofCommaSeparated(value, origin) : Scalar.of(origin, value));
     }

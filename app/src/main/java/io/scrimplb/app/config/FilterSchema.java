@@ -11,6 +11,7 @@ import io.scrimplb.app.config.schema.ValueType.ObjectType;
 import io.scrimplb.app.config.schema.ValueType.ScalarType;
 import io.scrimplb.app.config.schema.Values;
 import io.scrimplb.membership.AddressRange;
+import io.scrimplb.proxy.filter.ValueTemplate;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -22,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /** The keys for what happens to a request before it reaches an application. */
@@ -44,6 +46,11 @@ final class FilterSchema {
 
     private static final ScalarType<String> VALUE = new ScalarType<>("text", text -> {
         if (HEADER_VALUE.matcher(text).matches()) {
+            try {
+                ValueTemplate.parse(text);
+            } catch (IllegalArgumentException bad) {
+                throw new BadValueException(QuotedText.printable(String.valueOf(bad.getMessage())));
+            }
             return text;
         }
         throw new BadValueException("must be 1 to 4096 visible characters of ASCII without spaces around them, not "
@@ -113,12 +120,15 @@ final class FilterSchema {
             "Whether requests without a traceparent header get a new one (W3C Trace Context).");
 
     static final Key<List<AddressRange>> ALLOW = Key.of(
-            "allow",
-            new ListType<>("networks", NetworkTypes.NETWORK),
-            "Networks and addresses of the clients that may use the application. Others get 403.");
+                    "allow",
+                    new ListType<>("networks", NetworkTypes.NETWORK),
+                    "Networks and addresses of the clients that may use the application. Others get 403.")
+            .protective();
     private static final MapType<String> HEADER_VALUES = new MapType<>("names and values", HEADER_NAME, VALUE);
-    static final Key<Map<String, String>> SET =
-            Key.of("set", HEADER_VALUES, "Headers to set. They replace those with the same name.");
+    static final Key<Map<String, String>> SET = Key.of(
+            "set",
+            HEADER_VALUES,
+            "Headers to set. They replace those with the same name. Values may contain {client}, {host}, {path} and {query}.");
     static final Key<Map<String, String>> ADD =
             Key.of("add", HEADER_VALUES, "Headers to add to those with the same name.");
     static final Key<List<String>> REMOVE =
@@ -130,6 +140,15 @@ final class FilterSchema {
     static final Key<Values> HEADERS = Key.of("headers", ObjectType.optional(REQUEST, RESPONSE), "Changes headers.");
 
     static final ListType<Values> FILTERS = new ListType<>("filters", ObjectType.optional(ALLOW, HEADERS));
+
+    static final Key<List<String>> REMOVE_FILTERS = Key.of(
+            "remove-filters",
+            new ListType<>(
+                    "names of filters",
+                    ScalarTypes.choice(
+                            "filter",
+                            new TreeMap<>(Map.of(ALLOW.name(), ALLOW.name(), HEADERS.name(), HEADERS.name())))),
+            "Filters that no longer apply, of those that this document adds to.");
 
     private FilterSchema() {}
 

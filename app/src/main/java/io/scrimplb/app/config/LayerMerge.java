@@ -3,9 +3,12 @@ package io.scrimplb.app.config;
 import io.scrimplb.app.config.schema.ConfigNode;
 import io.scrimplb.app.config.schema.ConfigNode.Mapping;
 import io.scrimplb.app.config.schema.ConfigNode.Scalar;
+import io.scrimplb.app.config.schema.ConfigNode.Sequence;
 import io.scrimplb.app.config.schema.Key;
 import io.scrimplb.app.config.schema.ValueType.ObjectType;
+import io.scrimplb.app.rollout.ApplicationVersion;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
@@ -40,10 +43,39 @@ final class LayerMerge {
                     && key.isPresent()
                     && key.get().type() instanceof ObjectType inner) {
                 result.put(name, new ConfigNode.Entry(entry.keyOrigin(), merge(inner, upperObject, lowerObject)));
+            } else if (below != null && SettingsSchema.PROTECTIVE.contains(name)) {
+                result.put(name, SettingsLayers.merge(name, entry, below));
+            } else if (below != null
+                    && below.value() instanceof Sequence lowerList
+                    && entry.value() instanceof Sequence upperList) {
+                List<ConfigNode> all = upperList.elements().stream()
+                        .map(element -> keepingProtection(element, lowerList))
+                        .toList();
+                result.put(name, new ConfigNode.Entry(entry.keyOrigin(), new Sequence(upperList.origin(), all)));
             } else {
                 result.put(name, entry);
             }
         });
         return new Mapping(lower.origin(), result);
+    }
+
+    /** If an element of a list is an application, it keeps the protection of the one that it replaces. */
+    private static ConfigNode keepingProtection(ConfigNode element, Sequence lower) {
+        if (element instanceof Mapping application
+                && name(application).isPresent()
+                && !lower.elements().contains(element)) {
+            for (ConfigNode other : lower.elements()) {
+                if (other instanceof Mapping replaced && name(replaced).equals(name(application))) {
+                    return SettingsLayers.replace(application, replaced);
+                }
+            }
+        }
+        return element;
+    }
+
+    private static Optional<String> name(Mapping application) {
+        return application
+                .find(ApplicationSchema.NAME, Scalar.class)
+                .map(name -> ApplicationVersion.nameIn(name.text()));
     }
 }

@@ -164,6 +164,10 @@ final class SettingsSchema {
      */
     static final Set<String> NOT_FOR_PARENTS = Set.of(FILTERS.name(), HEALTH.name());
 
+    /** Names of keys that protect an application. It is not served if one of them cannot be read. */
+    static final Set<String> PROTECTIVE =
+            Set.of(FILTERS.name(), FilterSchema.RATE_LIMIT.name(), FilterSchema.BODY_BYTES.name());
+
     /** Names of keys that need requests. */
     static final Set<String> HTTP_ONLY = Set.of(
             FilterSchema.RATE_LIMIT.name(),

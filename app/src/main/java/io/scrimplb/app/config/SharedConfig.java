@@ -12,7 +12,7 @@ import java.util.stream.Collectors;
 /**
  * What operators changed while the load balancers run: the documents of the shared configuration. Immutable.
  *
- * @param defaults settings of all applications; they replace those of the file
+ * @param defaults settings of all applications; they are laid over those of the file
  * @param applications by name
  * @param members states of members, by name. The name of a member is that of its machine, so it stays the same after a restart
  * @param staticBackends they replace those of the file with the same names
@@ -33,7 +33,7 @@ public record SharedConfig(
     /**
      * What an operator decided about an application.
      *
-     * @param settings they replace what the application announces
+     * @param settings they are laid over what the application announces
      * @param maintenance empty if it is open
      * @param endpoints by address, as in {@link io.scrimplb.membership.AddressText}
      */

@@ -136,7 +136,7 @@ public final class SharedConfigReader {
             case DocumentSchema.MEMBERS -> members.put(name, state(values));
             case DocumentSchema.DEFAULTS -> {
                 checks.checkSettings(values, SettingsSchema.FILTERS);
-                defaults = settings(values.written(SettingsSchema.DEFAULTS), !found.isEmpty());
+                defaults = settings(values, SettingsSchema.DEFAULTS, !found.isEmpty());
             }
             default -> {
                 checks.checkStaticBackends(List.of(values));
@@ -180,7 +180,7 @@ public final class SharedConfigReader {
                 .ifPresent(written -> written.forEach((address, endpoint) -> endpoints.put(
                         address, new EndpointDecision(state(endpoint), endpoint.find(DocumentSchema.WEIGHT)))));
         return new ApplicationDecision(
-                settings(values.written(SettingsSchema.OWN), faulty),
+                settings(values, SettingsSchema.OWN, faulty),
                 values.find(DocumentSchema.MAINTENANCE)
                         .map(maintenance -> new MaintenanceSpec(
                                 maintenance.find(DocumentSchema.MESSAGE).orElse(""),
@@ -196,16 +196,19 @@ public final class SharedConfigReader {
     }
 
     /** @param faulty whether some value may be invalid */
-    private static SettingsDocument settings(Mapping written, boolean faulty) {
+    private static SettingsDocument settings(Values values, List<Key<?>> keys, boolean faulty) {
+        Mapping written = values.written(keys);
+        List<String> removed = values.find(FilterSchema.REMOVE_FILTERS).orElse(List.of());
         if (!faulty) {
-            return new SettingsDocument(written, true);
+            return new SettingsDocument(written, removed, true);
         }
         Map<String, ConfigNode.Entry> valid = new LinkedHashMap<>(written.entries());
         valid.entrySet()
                 .removeIf(entry -> ApplicationDefaults.fault(entry.getKey(), entry.getValue())
                         .isPresent());
-        boolean complete = valid.containsKey(SettingsSchema.FILTERS.name())
-                || !written.entries().containsKey(SettingsSchema.FILTERS.name());
-        return new SettingsDocument(new Mapping(written.origin(), valid), complete);
+        boolean complete = SettingsSchema.PROTECTIVE.stream()
+                .filter(written.entries()::containsKey)
+                .allMatch(valid::containsKey);
+        return new SettingsDocument(new Mapping(written.origin(), valid), removed, complete);
     }
 }

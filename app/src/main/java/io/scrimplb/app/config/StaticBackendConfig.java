@@ -1,9 +1,14 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.app.config.schema.ConfigNode.Mapping;
+import io.scrimplb.app.config.schema.DocumentParser;
 import io.scrimplb.app.config.schema.HostPort;
+import io.scrimplb.app.config.schema.JsonText;
+import io.scrimplb.app.config.schema.ProblemList;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /**
@@ -32,5 +37,31 @@ public record StaticBackendConfig(
         addresses = List.copyOf(addresses);
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
+    }
+
+    /** The backend that takes the place of this one, with the protection of both. */
+    public StaticBackendConfig replacedBy(StaticBackendConfig next) {
+        Mapping settings = SettingsLayers.replace(next.settings(), settings());
+        return new StaticBackendConfig(
+                next.name,
+                next.addresses,
+                next.listenPort,
+                next.protocol,
+                next.domains,
+                next.paths,
+                next.version,
+                next.weight,
+                new ApplicationOptions(
+                        next.options.backendTls(),
+                        next.options.proxyProtocol(),
+                        next.options.hsts() == null ? options.hsts() : next.options.hsts(),
+                        settings.entries().isEmpty() ? null : JsonText.of(settings),
+                        next.options.compatibleWith()));
+    }
+
+    private Mapping settings() {
+        return (Mapping) DocumentParser.unlimited(name, new ProblemList())
+                .parse(Objects.requireNonNullElse(options.settings(), "{}"), false)
+                .orElseThrow();
     }
 }

@@ -331,6 +331,7 @@ public final class ControlLoop implements MembershipEvents, AutoCloseable {
         List<SpecProblem> problems = List.of();
         boolean again = !unbound.isEmpty();
         output.handlesKnown(registry.handles());
+        output.heapNeeded(registry.heapBytes());
         if (again || !next.equals(inForce)) {
             try {
                 problems = output.apply(next);

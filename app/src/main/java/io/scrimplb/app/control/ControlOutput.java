@@ -66,4 +66,7 @@ public interface ControlOutput {
      * @param lines one per problem; empty if the backend gets everything
      */
     default void refused(String memberId, List<String> lines) {}
+
+    /** Applications take this much heap from the next spec on. */
+    default void heapNeeded(long bytes) {}
 }

@@ -6,6 +6,7 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Notes;
 import io.scrimplb.membership.Role;
+import io.scrimplb.seed.JsonLimits;
 import io.scrimplb.seed.JsonTrees;
 import java.io.IOException;
 import java.net.URLDecoder;
@@ -69,7 +70,8 @@ public final class FleetExchange implements MembershipEvents, AutoCloseable {
     private final Source source;
     private final long limitNanos;
     private final Clock clock;
-    private final JsonTrees json = new JsonTrees();
+    private final JsonTrees json = new JsonTrees(JsonLimits.tokens(PackedText.MAX_TREE_BYTES / JsonLimits.TOKEN_BYTES)
+            .build());
     private final Map<Long, PendingAnswers> pending = new ConcurrentHashMap<>();
     /** Has no thread while nobody asks. */
     private final ThreadPoolExecutor answering = new ThreadPoolExecutor(

@@ -17,8 +17,11 @@ final class PackedText {
     /** Pieces of one answer: 1.2 MB. Notes that wait for a member may take 2 MiB. */
     static final int MAX_PIECES = 20;
 
+    /** Heap that an answer may take when it is parsed. */
+    static final long MAX_TREE_BYTES = Runtime.getRuntime().maxMemory() / 4;
+
     /** Protects against a sender that lets few bytes become many. */
-    static final int MAX_BYTES = 32 << 20;
+    static final int MAX_BYTES = (int) Math.min(32 << 20, MAX_TREE_BYTES / 4);
 
     private PackedText() {}
 

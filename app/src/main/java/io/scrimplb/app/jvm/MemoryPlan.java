@@ -2,6 +2,7 @@ package io.scrimplb.app.jvm;
 
 import com.sun.management.OperatingSystemMXBean;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.transport.MemoryBudget;
 import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
@@ -58,6 +59,11 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     public static MemoryPlan ofThisMachine(Role role, OptionalLong limitBytes) {
         OperatingSystemMXBean machine = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         return of(role, limitBytes, machine.getTotalMemorySize());
+    }
+
+    /** The heap of this process that announced applications may take, with all that they cause: a third of what is free when it is idle. */
+    public static long applicationHeapBytes() {
+        return MemoryBudget.usableHeap(Runtime.getRuntime().maxMemory()) / 2;
     }
 
     /** A backend needs the same everywhere. A load balancer gets a quarter, but no less than half of a small machine. */

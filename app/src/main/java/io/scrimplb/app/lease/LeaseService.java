@@ -79,7 +79,7 @@ public final class LeaseService implements MembershipEvents, AutoCloseable {
     private volatile Notes notes = Notes.NONE;
     /** This field and the next ones are used only by the thread. */
     private InetAddress own = InetAddress.getLoopbackAddress();
-    /** When the last change of each application is in force here, by id of the lease. */
+    /** Changes that are not in force here yet, by id of the lease. */
     private final Map<String, CompletableFuture<ControlStatus>> applied = new HashMap<>();
 
     private boolean opened;
@@ -89,14 +89,21 @@ public final class LeaseService implements MembershipEvents, AutoCloseable {
     /**
      * @param state where leases are kept; only this process may write there
      * @param cluster identifies the cluster; leases of another one are not used
+     * @param applicationHeapBytes heap that announced applications may take
      */
-    public LeaseService(ControlLoop control, HealthChecks checks, StateDirectory state, String cluster, Clock clock) {
+    public LeaseService(
+            ControlLoop control,
+            HealthChecks checks,
+            StateDirectory state,
+            String cluster,
+            Clock clock,
+            long applicationHeapBytes) {
         this.control = control;
         this.checks = checks;
         this.views = new LeaseViews(checks);
         FleetClock fleet = new FleetClock(clock::millis);
         this.codec = new LeaseCodec(fleet);
-        this.table = new LeaseTable(new Applied(), fleet, codec::length);
+        this.table = new LeaseTable(new Applied(), fleet, codec::length, applicationHeapBytes);
         this.sharing = new LeaseSharing(table, codec, this::send, this::reached, System::nanoTime);
         this.saved = new SavedLeases(state, cluster, clock);
     }
@@ -195,7 +202,8 @@ public final class LeaseService implements MembershipEvents, AutoCloseable {
             }
             Lease lease = table.renew(wanted, request.length(), request.by(), System.nanoTime())
                     .orElseThrow(() -> refused(
-                            "there are too many or too long announcements; remove those that are not needed, or shorten their lists",
+                            "there are too many or too long announcements; remove those that are not needed, shorten their lists,"
+                                    + " or raise limits.memory of the load balancer",
                             true));
             sharing.renewed(lease);
             changed();
@@ -353,7 +361,10 @@ public final class LeaseService implements MembershipEvents, AutoCloseable {
     private final class Applied implements LeaseTable.Changes {
         @Override
         public void leased(LeasedApplication application) {
-            applied.put(application.id(), control.change(registry -> registry.leased(application)));
+            CompletableFuture<ControlStatus> inForce = control.change(registry -> registry.leased(application));
+            applied.put(application.id(), inForce);
+            // Otherwise each lease would keep a status of all applications.
+            inForce.whenComplete((status, failure) -> run(() -> applied.remove(application.id(), inForce)));
             planSaving(SAVE_SECONDS);
         }
 

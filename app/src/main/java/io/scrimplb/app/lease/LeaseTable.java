@@ -39,15 +39,16 @@ final class LeaseTable {
      * take up to 10 MB of heap, and fit into one file.
      */
     static final int MAX_CHARS = 2_700_000;
-    /** The same for one token. */
-    static final int MAX_CHARS_OF_TOKEN = MAX_CHARS / 4;
-    /** The same for all tokens, so that operators always have room. */
-    static final int MAX_CHARS_OF_TOKENS = MAX_CHARS / 4 * 3;
+    /** Bytes of the heap for applications that allow one character. Leases then take an eighth of it, served or not. */
+    private static final int HEAP_BYTES_PER_CHAR = 32;
     /** Longer than any lease, so that nobody remembers a lease that was ended longer ago. */
     static final long KEEP_ENDED_NANOS = TimeUnit.HOURS.toNanos(2);
 
     /** Ended leases that are remembered. The oldest makes room. */
     static final int MAX_ENDED = 2 * MAX_LEASES;
+
+    /** {@link #MAX_CHARS}, or less on a small heap. One token gets a quarter, and all tokens leave a quarter to operators. */
+    private final long maxChars;
 
     private final Changes changes;
     private final FleetClock clock;
@@ -69,7 +70,8 @@ final class LeaseTable {
     record Ended(long version, long atNanos) {}
 
     /** @param size characters of an application as other load balancers get it */
-    LeaseTable(Changes changes, FleetClock clock, ToIntFunction<LeasedApplication> size) {
+    LeaseTable(Changes changes, FleetClock clock, ToIntFunction<LeasedApplication> size, long applicationHeapBytes) {
+        this.maxChars = Math.min(MAX_CHARS, applicationHeapBytes / HEAP_BYTES_PER_CHAR);
         this.changes = changes;
         this.clock = clock;
         this.size = size;
@@ -129,10 +131,10 @@ final class LeaseTable {
                 others++;
             }
         }
-        boolean fits = own + others < MAX_LEASES && allChars <= MAX_CHARS;
+        boolean fits = own + others < MAX_LEASES && allChars <= maxChars;
         return claims.unlimited()
                 ? fits
-                : fits && own < MAX_OF_TOKEN && ownChars <= MAX_CHARS_OF_TOKEN && charsOfTokens <= MAX_CHARS_OF_TOKENS;
+                : fits && own < MAX_OF_TOKEN && ownChars <= maxChars / 4 && charsOfTokens <= maxChars / 4 * 3;
     }
 
     /** Leases that have at most {@link #MAX_CHARS} together. After a partition there may be more; then the longest are missing. */

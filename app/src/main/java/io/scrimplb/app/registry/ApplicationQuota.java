@@ -9,21 +9,20 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits how many applications and host names members may announce, so that they cannot fill the heap. What exceeds a
+ * Limits the heap that announced applications take, by their {@link ApplicationCost}. What exceeds a
  * limit is refused; what was accepted before stays. Members with join tokens have limits of their own, so that they
  * take nothing from the others.
  *
- * <p>An application on one member costs about 3 KB of heap, mostly counters, and a name about 400 bytes, from the
- * announcement to the compiled routes. The limits for {@link #HEAP} bytes of heap add up to a quarter of it for members
- * with the cluster secret, and to 5 % for those with tokens. They scale with the heap. Not thread-safe.
+ * <p>Members with the cluster secret get 60 % of the heap for applications, and those with tokens 20 %. The rest is for the history of
+ * the traffic, refused announcements, and applications that have left. Not thread-safe.
  */
 final class ApplicationQuota {
     /** Applications of one member with a join token. */
@@ -37,17 +36,11 @@ final class ApplicationQuota {
      */
     static final int MAX_LIMITED_APPLICATIONS = ApplicationTable.MAX_APPLICATIONS / 4;
 
-    /** The same, counted for each member and version. The children in a tree offer the same applications many times. */
-    static final int MAX_LIMITED_OFFERS = 10_000;
+    private static final String ADVICE = "announce less, or raise limits.memory of the load balancer";
 
-    /** The heap for which the sizes below are meant: a quarter of a machine with 512 MB. */
-    static final long HEAP = 128L << 20;
-
-    private static final Size LIMITED = new Size(1_000, 8_000);
-    private static final Size TRUSTED = new Size(8_000, 25_000);
-
-    private final Size limited;
-    private final Size trusted;
+    private final ApplicationCost cost;
+    private final long limitedBytes;
+    private final long trustedBytes;
     private final Map<String, Use> used = new HashMap<>();
     /** Sources that were refused something because the common room was full, in order. */
     private final Set<String> waiting = new LinkedHashSet<>();
@@ -56,45 +49,10 @@ final class ApplicationQuota {
 
     /**
      * @param rights what the member's join token allows
+     * @param bytes of its offers. The applications themselves count once for all members
      * @param applications their names
      */
-    private record Use(Claims rights, Size size, Set<String> applications) {}
-
-    /**
-     * @param applications counted once per member that offers them, and at a child once per version
-     * @param names hosts, counted once per application
-     */
-    record Size(int applications, int names) {
-        static final Size NOTHING = new Size(0, 0);
-
-        Size plus(Size other) {
-            return new Size(applications + other.applications, names + other.names);
-        }
-
-        Size minus(Size other) {
-            return new Size(Math.max(0, applications - other.applications), Math.max(0, names - other.names));
-        }
-
-        boolean isLessThan(Size other) {
-            return applications < other.applications || names < other.names;
-        }
-
-        Size min(Size other) {
-            return new Size(Math.min(applications, other.applications), Math.min(names, other.names));
-        }
-
-        Size half() {
-            return new Size(applications / 2, names / 2);
-        }
-
-        Size quarter() {
-            return new Size(applications / 4, names / 4);
-        }
-
-        private Size scaled(double factor) {
-            return new Size((int) Math.min(1e6, applications * factor), (int) Math.min(1e7, names * factor));
-        }
-    }
+    private record Use(Claims rights, long bytes, Set<String> applications) {}
 
     /**
      * The offers of a member that fit.
@@ -103,58 +61,88 @@ final class ApplicationQuota {
      */
     record Fitting(Map<String, Offer> offers, Optional<String> refusal) {}
 
-    /** @param heapBytes maximum size of the heap */
-    ApplicationQuota(long heapBytes) {
-        double factor = (double) heapBytes / HEAP;
-        Size scaled = LIMITED.scaled(factor);
-        limited = new Size(Math.min(MAX_LIMITED_OFFERS, scaled.applications), scaled.names);
-        trusted = TRUSTED.scaled(factor);
+    /**
+     * @param heapBytes heap that applications may take
+     * @param loops number of event loops
+     */
+    ApplicationQuota(long heapBytes, int loops) {
+        cost = new ApplicationCost(loops);
+        limitedBytes = heapBytes / 5;
+        trustedBytes = heapBytes / 5 * 3;
     }
 
-    /** Limit for all members with join tokens together, if each application has another name. */
-    Size limited() {
-        return new Size(Math.min(MAX_LIMITED_APPLICATIONS, limited.applications), limited.names);
+    ApplicationCost cost() {
+        return cost;
+    }
+
+    /** Bytes for what members with join tokens leave behind. Never more than {@link #MAX_LIMITED_APPLICATIONS} take. */
+    long limitedLeftovers() {
+        return Math.min(limitedBytes, MAX_LIMITED_APPLICATIONS * (cost.application() + cost.endpoint()));
+    }
+
+    /** Bytes for what the other members leave behind: the room that they do not use, and a tenth more. */
+    long trustedLeftovers() {
+        return room(Claims.UNLIMITED) + trustedBytes / 10;
     }
 
     /**
      * Replaces the offers of a member by those that fit.
      *
      * @param rights what the member's join token allows
+     * @param announced names of its applications
+     * @param offers makes the offer for a name. Offers that do not fit are never in memory together
      * @param before returns the member's present offer of an application, or null
      */
-    Fitting fit(String source, Claims rights, Map<String, Offer> offers, Function<String, @Nullable Offer> before) {
+    Fitting fit(
+            String source,
+            Claims rights,
+            Set<String> announced,
+            Function<String, Offer> offers,
+            Function<String, @Nullable Offer> before) {
         boolean limited = !rights.unlimited();
         Use old = release(source);
-        Size room = room(rights);
-        int names = limited ? Math.min(NAMES_PER_LIMITED_MEMBER, room.names) : room.names;
+        Set<String> paid = applications(rights::equals);
+        ToLongFunction<String> itself = name -> paid.contains(name) ? 0 : cost.application();
+        // What grows must not push out an application that was accepted before.
+        Map<String, Long> reserved = new HashMap<>();
+        for (String name : announced) {
+            Offer present = before.apply(name);
+            if (present != null) {
+                reserved.put(name, itself.applyAsLong(name) + cost.offer(present));
+            }
+        }
+        long room = room(rights)
+                - reserved.values().stream().mapToLong(Long::longValue).sum();
+        int names = limited ? NAMES_PER_LIMITED_MEMBER : Integer.MAX_VALUE;
         Predicate<String> roomInTable = limited ? roomInTable(rights) : name -> true;
         Map<String, Offer> fitting = new LinkedHashMap<>();
         List<String> refused = new ArrayList<>();
-        List<String> order = new ArrayList<>(offers.keySet());
-        order.sort(Comparator.comparing(name -> before.apply(name) == null));
-        int known =
-                (int) order.stream().filter(name -> before.apply(name) != null).count();
-        Size taken = Size.NOTHING;
+        List<String> order = new ArrayList<>(announced);
+        order.sort(Comparator.comparing(name -> !reserved.containsKey(name)));
+        long taken = 0;
         boolean lacking = false;
         for (String name : order) {
+            room += reserved.getOrDefault(name, 0L);
+            long free = room - itself.applyAsLong(name);
             boolean ownLimit = limited && fitting.size() == APPLICATIONS_PER_LIMITED_MEMBER;
-            if (ownLimit || taken.applications == room.applications || !roomInTable.test(name)) {
+            Offer wanted = ownLimit || free < cost.endpoint() || !roomInTable.test(name)
+                    ? null
+                    : cutHosts(offers.apply(name), names, Long.MAX_VALUE, before.apply(name));
+            Offer offer = wanted == null ? null : within(free, wanted, before.apply(name));
+            if (offer == null) {
                 lacking |= !ownLimit;
                 refused.add(name);
                 continue;
             }
-            Offer offer = Objects.requireNonNull(offers.get(name));
-            // A further version must not push out an application that was accepted before.
-            int versions = room.applications - taken.applications - Math.max(0, known - fitting.size() - 1);
-            Offer fewer = cutVersions(offer, Math.max(1, versions), before.apply(name));
-            Offer cut = cut(fewer, names - taken.names, before.apply(name));
-            lacking |= fewer != offer || (cut != fewer && names == room.names);
-            taken = taken.plus(new Size(
-                    Math.max(1, cut.versions().size()), cut.routes().hosts().size()));
-            fitting.put(name, cut);
+            lacking |= !offer.equals(wanted);
+            long bytes = cost.offer(offer);
+            room = free - bytes;
+            taken += bytes;
+            names -= offer.routes().hosts().size();
+            fitting.put(name, offer);
         }
         used.put(source, new Use(rights, taken, Set.copyOf(fitting.keySet())));
-        freed |= old != null && (taken.isLessThan(old.size) || !fitting.keySet().containsAll(old.applications));
+        freed |= old != null && (taken < old.bytes || !fitting.keySet().containsAll(old.applications));
         if (lacking) {
             waiting.add(source);
         }
@@ -184,46 +172,65 @@ final class ApplicationQuota {
     }
 
     /** Room for a member. Members whose tokens allow the same leave half of the room to other tokens. */
-    private Size room(Claims rights) {
+    private long room(Claims rights) {
         if (rights.unlimited()) {
-            return trusted.minus(sum(Claims::unlimited));
+            return trustedBytes - sum(Claims::unlimited);
         }
-        return limited.minus(sum(other -> !other.unlimited()))
-                .min(limited.half().minus(sum(rights::equals)));
+        return Math.min(limitedBytes - sum(other -> !other.unlimited()), limitedBytes / 2 - sum(rights::equals));
     }
 
-    private Size sum(Predicate<Claims> whose) {
-        return used.values().stream()
-                .filter(use -> whose.test(use.rights()))
-                .map(Use::size)
-                .reduce(Size.NOTHING, Size::plus);
+    private long sum(Predicate<Claims> whose) {
+        return applications(whose).size() * cost.application()
+                + used.values().stream()
+                        .filter(use -> whose.test(use.rights()))
+                        .mapToLong(Use::bytes)
+                        .sum();
     }
 
-    private static Offer cutVersions(Offer offer, int room, @Nullable Offer before) {
-        if (offer.versions().size() <= room) {
+    /** The part of an offer that fits; null if not even one version with one host does. */
+    private @Nullable Offer within(long bytes, Offer offer, @Nullable Offer before) {
+        if (cost.offer(offer) <= bytes) {
             return offer;
         }
-        return offer.withVersions(
-                offer.versions().stream()
-                        .sorted(Comparator.comparing(
-                                one -> before == null || !before.endpoints().contains(one.endpoint())))
-                        .limit(room)
-                        .toList(),
-                offer.source() + " offers more versions than there is room for; only " + room + " are used");
+        Offer fewer = cutVersions(offer, bytes - ApplicationCost.routes(offer.routes()), before);
+        Offer cut = cutHosts(fewer, Integer.MAX_VALUE, bytes - cost.endpoints(fewer), before);
+        return cut.routes().isEmpty() ? null : cut;
     }
 
-    private static Offer cut(Offer offer, int room, @Nullable Offer before) {
+    /** Keeps at least one. */
+    private Offer cutVersions(Offer offer, long bytes, @Nullable Offer before) {
+        List<Offer.Version> kept = new ArrayList<>(offer.versions());
+        kept.sort(Comparator.comparing(
+                one -> before == null || !before.endpoints().contains(one.endpoint())));
+        long needed = cost.endpoints(offer);
+        while (kept.size() > 1 && needed > bytes) {
+            needed -= cost.endpoint(kept.remove(kept.size() - 1).terms());
+        }
+        return kept.size() == offer.versions().size()
+                ? offer
+                : offer.withVersions(
+                        List.copyOf(kept),
+                        offer.source() + " offers more versions than there is room for; only " + kept.size()
+                                + " are used");
+    }
+
+    private static Offer cutHosts(Offer offer, int count, long bytes, @Nullable Offer before) {
         Set<String> hosts = offer.routes().hosts();
-        if (hosts.size() <= room) {
+        if (hosts.isEmpty() || (hosts.size() <= count && ApplicationCost.routes(offer.routes()) <= bytes)) {
             return offer;
         }
+        List<String> order = new ArrayList<>(hosts);
+        order.sort(Comparator.comparing(
+                host -> before == null || !before.routes().hosts().contains(host)));
         Set<String> kept = new LinkedHashSet<>();
-        if (before != null) {
-            before.routes().hosts().stream().filter(hosts::contains).limit(room).forEach(kept::add);
+        long needed = 0;
+        for (String host : order) {
+            needed += ApplicationCost.routes(List.of(host), offer.routes().paths());
+            if (kept.size() < count && needed <= bytes) {
+                kept.add(host);
+            }
         }
-        hosts.stream().takeWhile(host -> kept.size() < room).forEach(kept::add);
-        String first =
-                hosts.stream().filter(host -> !kept.contains(host)).findFirst().orElse("");
+        String first = order.get(kept.size());
         return offer.withHosts(
                 kept,
                 offer.source() + " claims more names than there is room for; " + OfferValidator.printable(first)
@@ -238,13 +245,13 @@ final class ApplicationQuota {
                 + (own
                         ? "the " + APPLICATIONS_PER_LIMITED_MEMBER + " that a member with a join token may have"
                         : "there is room for")
-                + "; left out: " + OfferValidator.listed(refused));
+                + "; left out: " + OfferValidator.listed(refused) + (own ? "" : "; " + ADVICE));
     }
 
     /** Frees the room of a member. */
     void remove(String source) {
         Use released = release(source);
-        freed |= released != null && Size.NOTHING.isLessThan(released.size);
+        freed |= released != null && released.bytes > 0;
     }
 
     private @Nullable Use release(String source) {

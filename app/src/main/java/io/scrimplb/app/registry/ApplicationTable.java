@@ -33,7 +33,7 @@ final class ApplicationTable {
     static final int MAX_APPLICATIONS = 5_000;
 
     private final Duration rememberFor;
-    private final ApplicationQuota.Size limitedRemembered;
+    private final ApplicationQuota quota;
     private final ReachabilityChecks reachability;
     private final ClaimTable claims;
     private final Map<String, RegisteredApplication> applications = new TreeMap<>();
@@ -44,17 +44,13 @@ final class ApplicationTable {
 
     /**
      * @param rememberFor how long an application that nobody offers keeps its claims
-     * @param limitedRemembered how much of that members with join tokens may have together; the oldest is forgotten
-     *     first
+     * @param quota limits how much is remembered; the oldest is forgotten first
      */
     ApplicationTable(
-            ClaimPolicy policy,
-            Duration rememberFor,
-            ApplicationQuota.Size limitedRemembered,
-            ReachabilityChecks reachability) {
+            ClaimPolicy policy, Duration rememberFor, ApplicationQuota quota, ReachabilityChecks reachability) {
         this.reachability = reachability;
         this.rememberFor = rememberFor;
-        this.limitedRemembered = limitedRemembered;
+        this.quota = quota;
         this.claims = new ClaimTable(policy);
     }
 
@@ -173,6 +169,23 @@ final class ApplicationTable {
         if (left) {
             limitRemembered(now);
         }
+        limitTrustedRemembered(now);
+    }
+
+    /** What is remembered of members with the cluster secret gives way to what they offer now. */
+    private void limitTrustedRemembered(Instant now) {
+        List<RegisteredApplication> latestFirst = applications.values().stream()
+                .filter(application -> application.isOnlyRemembered() && application.isTrusted())
+                .sorted(Comparator.comparing(ApplicationTable::since).reversed())
+                .toList();
+        long room = latestFirst.isEmpty() ? 0 : quota.trustedLeftovers();
+        for (RegisteredApplication application : latestFirst) {
+            room -= application.rememberedBytes(quota.cost());
+            if (room < 0) {
+                application.forget(now);
+                removeIfGone(application);
+            }
+        }
     }
 
     /**
@@ -185,21 +198,18 @@ final class ApplicationTable {
                 .filter(application -> !application.limitedRemembered().isEmpty())
                 .sorted(Comparator.comparing(ApplicationTable::since).reversed())
                 .toList();
-        ApplicationQuota.Size ofOne = limitedRemembered.quarter();
-        ApplicationQuota.Size all = ApplicationQuota.Size.NOTHING;
-        Map<Claims, ApplicationQuota.Size> byTrust = new HashMap<>();
+        long room = quota.limitedLeftovers();
+        long all = 0;
+        Map<Claims, Long> byTrust = new HashMap<>();
         for (RegisteredApplication application : latestFirst) {
             List<Claim.Request> remembered = application.limitedRemembered();
-            int names = remembered.stream()
-                    .mapToInt(one -> one.routes().hosts().size())
-                    .sum();
-            ApplicationQuota.Size size = new ApplicationQuota.Size(1, names);
-            ApplicationQuota.Size own = byTrust.merge(remembered.get(0).rights(), size, ApplicationQuota.Size::plus);
-            if (ofOne.isLessThan(own) || limitedRemembered.isLessThan(all.plus(size))) {
+            long bytes = application.rememberedBytes(quota.cost());
+            long own = byTrust.merge(remembered.get(0).rights(), bytes, Long::sum);
+            if (own > room / 4 || all + bytes > room) {
                 application.forgetLimited(now);
                 removeIfGone(application);
             } else {
-                all = all.plus(size);
+                all += bytes;
             }
         }
     }
@@ -266,10 +276,7 @@ final class ApplicationTable {
 
     private boolean makeRoom(boolean limited, Instant now) {
         Optional<RegisteredApplication> oldest = applications.values().stream()
-                .filter(application -> application.rememberedSince() != null
-                        && application.offers().isEmpty()
-                        && application.retained().inUse().isEmpty()
-                        && !(limited && application.isTrusted()))
+                .filter(application -> application.isOnlyRemembered() && !(limited && application.isTrusted()))
                 .min(Comparator.comparing(RegisteredApplication::isTrusted).thenComparing(ApplicationTable::since));
         oldest.ifPresent(application -> {
             application.forget(now);

@@ -36,7 +36,7 @@ final class MemberTable {
 
     private final RegistryPolicy.Retention retention;
     /** Room for away backends with join tokens. */
-    private final ApplicationQuota.Size limitedRoom;
+    private final ApplicationQuota quota;
 
     private final Map<String, RegisteredMember> members = new LinkedHashMap<>();
     /** By id, the oldest first. */
@@ -58,9 +58,9 @@ final class MemberTable {
             List<RegisteredMember> back,
             List<MemberChange> changes) {}
 
-    MemberTable(RegistryPolicy.Retention retention, ApplicationQuota.Size limitedRoom) {
+    MemberTable(RegistryPolicy.Retention retention, ApplicationQuota quota) {
         this.retention = retention;
-        this.limitedRoom = limitedRoom;
+        this.quota = quota;
     }
 
     /** Members in the present view. */
@@ -207,8 +207,8 @@ final class MemberTable {
     /** Removes away backends whose time is over or for which there is no room, and returns them. */
     List<RegisteredMember> expire(Instant now) {
         List<RegisteredMember> over = new ArrayList<>();
-        ApplicationQuota.Size limited = ApplicationQuota.Size.NOTHING;
-        Map<Claims, ApplicationQuota.Size> byTrust = new HashMap<>();
+        long limited = 0;
+        Map<Claims, Long> byTrust = new HashMap<>();
         int count = 0;
         List<RegisteredMember> latestFirst = new ArrayList<>(away.values());
         Collections.reverse(latestFirst);
@@ -216,10 +216,10 @@ final class MemberTable {
             boolean room = ++count <= MAX_AWAY;
             Claims claims = known.claims();
             if (claims != null && !claims.unlimited()) {
-                limited = limited.plus(known.size());
-                ApplicationQuota.Size own = byTrust.merge(claims, known.size(), ApplicationQuota.Size::plus);
-                room &= !limitedRoom.isLessThan(limited)
-                        && !limitedRoom.quarter().isLessThan(own);
+                long bytes = known.bytes(quota.cost());
+                limited += bytes;
+                long own = byTrust.merge(claims, bytes, Long::sum);
+                room &= limited <= quota.limitedLeftovers() && own <= quota.limitedLeftovers() / 4;
             }
             if (!room || !now.isBefore(Objects.requireNonNull(known.keepUntil))) {
                 over.add(known);

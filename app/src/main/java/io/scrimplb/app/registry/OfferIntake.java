@@ -10,6 +10,7 @@ import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +58,7 @@ final class OfferIntake {
      */
     void replace(String source, @Nullable InetAddress own, Announcement announcement, MemberFacts facts, Instant now) {
         Claims rights = comparable(facts.claims());
-        Map<String, Offer> offers = new LinkedHashMap<>();
+
         Function<Application, Offer> check = application -> validator.announced(
                 source,
                 application,
@@ -65,9 +66,12 @@ final class OfferIntake {
                 rights);
         Map<String, List<Application>> byName = announcement.applications().stream()
                 .collect(Collectors.groupingBy(Application::name, LinkedHashMap::new, Collectors.toList()));
-        byName.forEach((name, same) ->
-                offers.put(name, same.get(0).branch() == null ? check.apply(same.get(0)) : children.join(same, check)));
-        ApplicationQuota.Fitting fitting = quota.fit(source, rights, offers, name -> applications.offer(source, name));
+        Function<String, Offer> offers = name -> {
+            List<Application> same = Objects.requireNonNull(byName.get(name));
+            return same.get(0).branch() == null ? check.apply(same.get(0)) : children.join(same, check);
+        };
+        ApplicationQuota.Fitting fitting =
+                quota.fit(source, rights, byName.keySet(), offers, name -> applications.offer(source, name));
         applications.replace(source, fitting.offers(), now);
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
     }

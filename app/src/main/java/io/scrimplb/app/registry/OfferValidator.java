@@ -11,6 +11,7 @@ import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.spec.SpecValidator;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -48,9 +49,14 @@ final class OfferValidator {
     /** Texts of settings whose result is kept. Most backends of an application announce the same. */
     private static final int MAX_KNOWN = 256;
 
+    /** Heap for them. They may be of offers that were refused, so no quota counts them. */
+    private static final int MAX_KNOWN_BYTES = 512 * 1024;
+
     private final ClaimPolicy policy;
     /** By text. Also saves the memory for equal settings. */
     private final Map<SettingsText, ReadSettings> known = new HashMap<>();
+
+    private long knownBytes;
 
     /** @param application its name if the operator decided something about just this application, else empty */
     private record SettingsText(
@@ -161,13 +167,17 @@ final class OfferValidator {
     /** Empty if its filters cannot be read: they may protect the application. */
     private Optional<ApplicationSettings> settings(
             String source, String application, @Nullable String own, List<String> refusals) {
-        if (known.size() >= MAX_KNOWN) {
+        if (known.size() >= MAX_KNOWN || knownBytes > MAX_KNOWN_BYTES) {
+            knownBytes = 0;
             known.clear();
         }
         String decided = policy.defaults().decides(application) ? application : "";
         ReadSettings read = known.computeIfAbsent(new SettingsText(decided, own), text -> {
+            knownBytes += ApplicationCost.settings(own);
             List<String> faults = new ArrayList<>();
-            return new ReadSettings(policy.defaults().of(text.application(), text.own(), faults::add), faults);
+            return new ReadSettings(
+                    policy.defaults().of(text.application(), text.own(), faults::add),
+                    faults.stream().limit(MAX_LISTED).toList());
         });
         Optional<ApplicationSettings> settings = read.settings();
         String consequence = settings.isPresent()
@@ -235,11 +245,16 @@ final class OfferValidator {
         } else {
             routes = http(source, port, request, refusals);
         }
+        Optional<String> pattern =
+                request.paths().stream().filter(PathPrefix::isPattern).findFirst();
+        pattern.ifPresent(path -> refusals.add(source + " claims the pattern " + printable(path)
+                + ", but paths are plain prefixes; its endpoint is left out: write \""
+                + printable(PathPrefix.beforePattern(path)) + "\" there"));
         return new Offer(
                 source,
                 protocol,
                 usable,
-                List.copyOf(endpoints),
+                pattern.isPresent() ? List.of() : List.copyOf(endpoints),
                 routes,
                 request.rights(),
                 terms,
@@ -308,6 +323,10 @@ final class OfferValidator {
         List<String> malformed = new ArrayList<>();
         for (String path : request.paths().isEmpty() ? List.of("/") : request.paths()) {
             String prefix = withoutTrailingSlash(path);
+            if (PathPrefix.isPattern(path)) {
+                // Otherwise another application would get these requests, without the filters of this one.
+                prefix = PathPrefix.beforePattern(path);
+            }
             if (!PATH.matcher(path).matches()) {
                 malformed.add(path);
             } else if (!request.permitted() && (prefix.equals(CHALLENGES) || prefix.startsWith(CHALLENGES + "/"))) {

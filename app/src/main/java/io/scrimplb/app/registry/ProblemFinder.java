@@ -1,5 +1,6 @@
 package io.scrimplb.app.registry;
 
+import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.membership.ApplicationProtocol;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -143,7 +144,10 @@ final class ProblemFinder {
                 findings.add(new Finding(
                         "application " + application.name(),
                         offer.source() + " asks for another " + String.join(", ", differences) + " than "
-                                + decisive.get().source() + ", whose settings are used for the whole application",
+                                + decisive.get().source() + ", whose settings are used for the whole application"
+                                + (differences.stream().anyMatch(ApplicationSettings::protects)
+                                        ? ", with the protection that other backends add"
+                                        : ""),
                         offer.source()));
             }
         }

@@ -7,6 +7,7 @@ import io.scrimplb.app.rollout.RolloutSettings;
 import io.scrimplb.app.rollout.Rollouts;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
@@ -22,6 +23,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +50,8 @@ final class RegisteredApplication {
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
+    private @Nullable List<FilterSpec> lastFilters;
+    private long lastSettingsBytes;
     /** When the remembered requests lost their last endpoint; null without such requests. */
     private @Nullable Instant rememberedSince;
 
@@ -161,6 +165,31 @@ final class RegisteredApplication {
         settle(now);
     }
 
+    /** Heap that it takes. */
+    long bytes(ApplicationCost cost) {
+        return isOnlyRemembered()
+                ? rememberedBytes(cost)
+                : cost.application()
+                        + Stream.concat(offers.values().stream(), retained.inUse().stream())
+                                .mapToLong(cost::offer)
+                                .sum();
+    }
+
+    /** Heap that it takes while it is only remembered. */
+    long rememberedBytes(ApplicationCost cost) {
+        return cost.application()
+                + cost.endpoint()
+                + lastSettingsBytes
+                + requests.stream()
+                        .mapToLong(request -> ApplicationCost.routes(request.routes()))
+                        .sum();
+    }
+
+    /** Whether it is remembered, and nothing serves it. */
+    boolean isOnlyRemembered() {
+        return rememberedSince != null && offers.isEmpty() && retained.inUse().isEmpty();
+    }
+
     /** Remembered requests of members with join tokens. */
     List<Claim.Request> limitedRemembered() {
         return requests.stream()
@@ -239,6 +268,18 @@ final class RegisteredApplication {
         }
         return first(trusted, offer -> offer.terms().version().equals(plan.current()))
                 .or(() -> first(trusted, offer -> true));
+    }
+
+    /** The filters of its serving offers; empty without one. */
+    Optional<ApplicationFilters> filters() {
+        return decisiveOffer()
+                .flatMap(offer -> offer.terms().settings())
+                .map(settings -> new ApplicationFilters(settings.filters(), servingOffers(), plan.split()));
+    }
+
+    /** The filters with which it was served last. They still apply while it has no endpoint. */
+    Optional<List<FilterSpec>> lastFilters() {
+        return Optional.ofNullable(lastFilters);
     }
 
     /** Of the serving offers with settings: the operator's, else those of members with the cluster secret, else all. */
@@ -322,6 +363,14 @@ final class RegisteredApplication {
             next.add(offer.request());
         }
         claim(next, now);
+        filters().ifPresent(inForce -> {
+            lastFilters = inForce.list();
+            lastSettingsBytes = servingOffers().stream()
+                    .map(offer -> offer.terms().written())
+                    .distinct()
+                    .mapToLong(ApplicationCost::settings)
+                    .sum();
+        });
     }
 
     /** The present requests of some ranks, as requests without an endpoint. */

@@ -112,14 +112,13 @@ final class RegisteredMember {
                         .collect(Collectors.toSet());
     }
 
-    ApplicationQuota.Size size() {
+    /** Heap of all that it announces. */
+    long bytes(ApplicationCost cost) {
         return announcement == null
-                ? ApplicationQuota.Size.NOTHING
-                : new ApplicationQuota.Size(
-                        announcement.applications().size(),
-                        announcement.applications().stream()
-                                .mapToInt(application -> application.domains().size())
-                                .sum());
+                ? 0
+                : announcement.applications().stream()
+                        .mapToLong(cost::announced)
+                        .sum();
     }
 
     boolean hasApplications() {

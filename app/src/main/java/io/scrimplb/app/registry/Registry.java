@@ -66,13 +66,14 @@ public final class Registry {
     /** When members with join tokens stop waiting; empty once they have. */
     private Optional<Instant> limitedWaitEnd = Optional.empty();
 
-    public Registry(RegistryPolicy policy, Clock clock, TlsMaterial material) {
+    /** @param applicationHeapBytes heap that announced applications may take */
+    public Registry(RegistryPolicy policy, Clock clock, TlsMaterial material, long applicationHeapBytes) {
         this(
                 policy,
                 clock,
                 material,
                 EndpointAddressRules::readInterfaces,
-                new ApplicationQuota(Runtime.getRuntime().maxMemory()));
+                new ApplicationQuota(applicationHeapBytes, Runtime.getRuntime().availableProcessors()));
     }
 
     /** @param interfaces reads the present addresses of this host */
@@ -88,9 +89,9 @@ public final class Registry {
         this.quota = quota;
         this.addresses = new EndpointAddressRules(interfaces, clock.instant());
         addresses.forbid(policy.forbiddenEndpoints());
-        this.members = new MemberTable(policy.retention(), quota.limited());
+        this.members = new MemberTable(policy.retention(), quota);
         this.applications =
-                new ApplicationTable(policy.claims(), policy.retention().rememberFor(), quota.limited(), reachability);
+                new ApplicationTable(policy.claims(), policy.retention().rememberFor(), quota, reachability);
         this.intake = new OfferIntake(policy.claims(), addresses, quota, applications);
         this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses);
     }
@@ -336,6 +337,15 @@ public final class Registry {
     public Map<String, String> handles() {
         return Stream.concat(members.present().stream(), members.away().stream())
                 .collect(Collectors.toMap(known -> known.member.id(), known -> known.handle, (one, same) -> one));
+    }
+
+    /** Estimated heap of all applications, static and remembered ones included. Half is added for their history and announcements. */
+    public long heapBytes() {
+        return applications.applications().values().stream()
+                        .mapToLong(application -> application.bytes(quota.cost()))
+                        .sum()
+                * 3
+                / 2;
     }
 
     /** The desired state of the proxy. Its revision grows only if anything else in it changes. */

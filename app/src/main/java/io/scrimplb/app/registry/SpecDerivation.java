@@ -20,6 +20,7 @@ import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
@@ -214,8 +215,30 @@ final class SpecDerivation {
         Optional<MaintenanceSpec> maintenance = decisions.maintenance(application.name());
         List<EndpointSpec> endpoints = new ArrayList<>();
         List<Offer> serving = application.servingOffers();
+        Optional<Offer> decisive = application.decisiveOffer();
+        ApplicationSettings settings = decisive.flatMap(offer -> offer.terms().settings())
+                .or(() -> policy.claims().defaults().of(application.name(), null, refusal -> {}))
+                .orElse(policy.claims().defaults().settings());
+        ApplicationFilters protection = application
+                .filters()
+                .orElseGet(() -> ApplicationFilters.remembered(
+                        application.lastFilters().orElse(settings.filters()), settings.filters()));
+        // A request that waits has passed the filters, so none may wait while they are not known.
+        QueueSpec queue = application.lastFilters().isPresent()
+                ? settings.queue()
+                : new QueueSpec(
+                        settings.queue().maxInFlight(), 0, settings.queue().maxWait());
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
+            if (!protection.protects(offer)) {
+                findings.add(new ProblemFinder.Finding(
+                        "application " + application.name(),
+                        offer.source()
+                                + " has filters that the serving backends lack; its endpoint is left out while they"
+                                + " serve: give all of them the same filters",
+                        offer.source()));
+                continue;
+            }
             Branch branch = offer.terms().branch();
             for (InetSocketAddress endpoint : offer.endpoints()) {
                 ListenerSpec listener = listeners.get(endpoint.getPort());
@@ -253,13 +276,11 @@ final class SpecDerivation {
                     "operators took all its endpoints out of service, so its clients get 503: enable one in the shared"
                             + " configuration"));
         }
-        Optional<Offer> decisive = application.decisiveOffer();
+
         ConnectionTerms terms = decisive.map(offer -> terms(application, offer, hosts, findings))
                 .orElse(ConnectionTerms.DEFAULT);
         Optional<String> domain = decisive.flatMap(Offer::firstDomain);
-        ApplicationSettings settings = decisive.flatMap(offer -> offer.terms().settings())
-                .orElse(policy.claims().defaults().settings());
-        List<FilterSpec> filters = new ArrayList<>(settings.filters());
+        List<FilterSpec> filters = new ArrayList<>(protection.list());
         if (http) {
             maintenance.ifPresent(spec -> filters.add(0, spec));
         } else {
@@ -278,7 +299,7 @@ final class SpecDerivation {
                 health(checked(application, settings.health()), protocol)
                         .with(decisive.map(offer -> site(offer.routes(), listeners))
                                 .orElse(SiteSpec.UNKNOWN)),
-                settings.queue(),
+                queue,
                 filters,
                 application.plan().split());
     }

@@ -3,6 +3,7 @@ package io.scrimplb.app.runtime;
 import io.scrimplb.app.certificates.JdkCrypto;
 import io.scrimplb.app.config.ClusterConfig;
 import io.scrimplb.app.config.SeedSourceConfig;
+import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Membership;
@@ -59,7 +60,8 @@ final class ClusterSetup {
                 placement.port(),
                 role == Role.BACKEND && placement.port() != 0 ? BACKEND_PORT_RANGE : 0,
                 placement.advertise(),
-                placement.advertisePort());
+                placement.advertisePort(),
+                MemoryPlan.applicationHeapBytes());
         try {
             return JGroupsMembership.start(spec, credentials(config), seeds, events);
         } catch (MembershipException e) {

@@ -48,6 +48,9 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
     /** Held while a policy is made and passed on, so that the latest one is the last one. */
     private final Object policyLock = new Object();
 
+    /** Held while a change is examined. That can take megabytes, and many requests may ask for it at once. */
+    private final Object candidateLock = new Object();
+
     private volatile LoadedConfig loaded;
     private volatile Documents documents = new Documents(SharedConfigReader.Result.EMPTY, List.of());
 
@@ -105,7 +108,10 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
     private List<StaticBackendConfig> staticBackendConfigs() {
         Map<String, StaticBackendConfig> byName = new TreeMap<>();
         loaded.config().loadBalancer().staticBackends().forEach(backend -> byName.put(backend.name(), backend));
-        documents.config().staticBackends().forEach(backend -> byName.put(backend.name(), backend));
+        documents
+                .config()
+                .staticBackends()
+                .forEach(backend -> byName.merge(backend.name(), backend, StaticBackendConfig::replacedBy));
         return List.copyOf(byName.values());
     }
 
@@ -155,7 +161,9 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
     /** Documents are valid or not by themselves, so only changed ones can have new problems. */
     @Override
     public List<String> newProblems(Configuration current, Configuration candidate) {
-        return problemsOfChanged(current, candidate);
+        synchronized (candidateLock) {
+            return problemsOfChanged(current, candidate);
+        }
     }
 
     static List<String> problemsOfChanged(Configuration current, Configuration candidate) {
@@ -169,10 +177,12 @@ final class ConfigInForce implements ConfigurationRules, AutoCloseable {
 
     @Override
     public List<String> effects(Configuration current, Configuration candidate) {
-        return new ChangeEffects(
-                        loaded.config().loadBalancer().defaults(),
-                        control.status().registry())
-                .of(read(current).config(), read(candidate).config());
+        synchronized (candidateLock) {
+            return new ChangeEffects(
+                            loaded.config().loadBalancer().defaults(),
+                            control.status().registry())
+                    .of(read(current).config(), read(candidate).config());
+        }
     }
 
     private SharedConfigReader.Result read(Configuration all) {

@@ -3,6 +3,7 @@ package io.scrimplb.app.runtime;
 import io.scrimplb.app.acme.AcmeService;
 import io.scrimplb.app.condition.MemberConditions;
 import io.scrimplb.app.control.ControlOutput;
+import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.app.metrics.Metrics;
 import io.scrimplb.app.registry.MemberChange;
 import io.scrimplb.app.registry.SavedBackend;
@@ -58,6 +59,12 @@ record ControlResults(
                 spec.limits(),
                 spec.timeouts(),
                 spec.trustedProxies());
+    }
+
+    /** Connections may use what applications leave of their share. */
+    @Override
+    public void heapNeeded(long bytes) {
+        proxy.memory().reserveHeap(Math.min(bytes, MemoryPlan.applicationHeapBytes()));
     }
 
     @Override

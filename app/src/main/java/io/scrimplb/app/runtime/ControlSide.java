@@ -13,6 +13,7 @@ import io.scrimplb.app.config.ParentsConfig;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.control.ControlLoop;
 import io.scrimplb.app.health.SharedHealthChecks;
+import io.scrimplb.app.jvm.MemoryPlan;
 import io.scrimplb.app.lease.LeaseService;
 import io.scrimplb.app.metrics.Metrics;
 import io.scrimplb.app.registry.LeasedApplication;
@@ -78,7 +79,8 @@ final class ControlSide implements AutoCloseable {
                         Set.of(),
                         SharedConfig.EMPTY),
                 Clock.systemUTC(),
-                certificates.material());
+                certificates.material(),
+                MemoryPlan.applicationHeapBytes());
         ParentsConfig above = loaded.config().loadBalancer().parents().orElse(null);
         this.parents = above == null
                 ? null
@@ -98,8 +100,13 @@ final class ControlSide implements AutoCloseable {
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
         this.tunnels = new TunnelledBackends(proxy, control);
-        this.leases =
-                new LeaseService(control, proxy.healthChecks(), savedBackends.directory(), mark, Clock.systemUTC());
+        this.leases = new LeaseService(
+                control,
+                proxy.healthChecks(),
+                savedBackends.directory(),
+                mark,
+                Clock.systemUTC(),
+                MemoryPlan.applicationHeapBytes());
         this.rollouts = new RolloutService(
                 control, registry.rollouts(), proxy.traffic(), savedBackends.directory(), mark, Clock.systemUTC());
         metrics.tunnels(proxy.tunnels()::count);

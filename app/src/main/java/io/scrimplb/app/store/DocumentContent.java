@@ -2,7 +2,6 @@ package io.scrimplb.app.store;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +9,7 @@ import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.seed.JsonErrorText;
+import io.scrimplb.seed.JsonLimits;
 import java.nio.charset.StandardCharsets;
 
 /** Reads and writes the JSON of documents. Numbers keep their digits. Thread-safe. */
@@ -25,7 +25,9 @@ public final class DocumentContent {
 
     private static final JsonMapper MAPPER = JsonMapper.builder(JsonFactory.builder()
                     .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-                    .streamReadConstraints(StreamReadConstraints.builder()
+                    // The factory would keep the keys of all documents, even refused ones.
+                    .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+                    .streamReadConstraints(JsonLimits.tokens(JsonLimits.SETTINGS_TOKENS)
                             .maxNestingDepth(MAX_DEPTH)
                             .build())
                     .build())

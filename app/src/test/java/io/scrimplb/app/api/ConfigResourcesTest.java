@@ -38,6 +38,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(30)
 final class ConfigResourcesTest {
@@ -235,5 +236,17 @@ final class ConfigResourcesTest {
         assertThat(text(broken)).isEqualTo("this is not valid JSON: 1:8: remove the comma before '}'\n");
         assertThat(send("PUT", "", "{\"a\":\"" + "x".repeat(30_000) + "\"}").status())
                 .isEqualTo(422);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"PUT", "PATCH"})
+    void aChangeDropsProtectionOnlyByName(String method) throws IOException {
+        json(send("PUT", "", "{\"filters\":[{\"allow\":\"::1\",\"headers\":{\"request\":{\"remove\":\"X-User\"}}}]}"));
+        String other = "{\"filters\":[{\"headers\":{\"request\":{\"set\":{\"X-A\":\"1\"}}}}]}";
+
+        assertThat(text(send(method, "", other))).contains("?remove-filters=allow,headers");
+        assertThat(send(method, "", other, "remove-filters=allow").status()).isEqualTo(422);
+        json(send(method, "", other, "remove-filters=allow,headers"));
+        json(send(method, "", "{\"filters\":null}"));
     }
 }

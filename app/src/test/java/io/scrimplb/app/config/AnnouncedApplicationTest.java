@@ -58,7 +58,7 @@ class AnnouncedApplicationTest {
     /** Otherwise somebody with a token for one domain could take the CPU from the clients. */
     @Test
     void aLongListOfUnknownKeysCostsLittle() {
-        String keys = IntStream.range(0, 2_400)
+        String keys = IntStream.range(0, 2_000)
                 .mapToObj(i -> "\"" + i + "x".repeat(90) + "\": 1")
                 .collect(Collectors.joining(",", "{", "}"));
         ThreadMXBean threads = ManagementFactory.getThreadMXBean();

@@ -145,6 +145,33 @@ final class ApplicationDefaultsTest {
                         new AllowSpec(List.of("10.0.0.0/8")));
     }
 
+    @Test
+    void anAnnouncedNullRemovesNothingOfTheLoadBalancer() throws Exception {
+        ApplicationDefaults defaults = config("{\"load-balancer-config\": {" + ALL + "}}")
+                .loadBalancer()
+                .defaults();
+
+        assertThat(defaults.with("{\"filters\": null, \"rate-limit\": null}", refused::add))
+                .contains(defaults.settings());
+    }
+
+    @Test
+    void theEnvironmentKeepsTheFiltersOfTheFile() throws Exception {
+        ScrimpConfig config = Loading.text(directory, "scrimp.json", """
+                {"load-balancer-config": {"filters": [{"allow": "10.0.0.0/8"}]},
+                 "backend-config": {"applications": [{"name": "a", "port": 1, "filters": [{"allow": "10.0.0.0/8"}]}]}}""")
+                .with("SCRIMP_LOAD_BALANCER_CONFIG_FILTERS", "[{\"headers\": {}}]")
+                .with("SCRIMP_BACKEND_CONFIG_APPLICATIONS", "[{\"name\": \"a\", \"port\": 2}]")
+                .load()
+                .config();
+
+        AllowSpec allow = new AllowSpec(List.of("10.0.0.0/8"));
+        assertThat(config.loadBalancer().defaults().settings().filters())
+                .hasSize(2)
+                .contains(allow);
+        assertThat(config.backend().applications().get(0).settings().filters()).containsExactly(allow);
+    }
+
     /** The schema has to bound everything, since members with join tokens announce it. */
     @ParameterizedTest
     @CsvSource(
@@ -160,7 +187,6 @@ final class ApplicationDefaultsTest {
                 "{\"queue-size\": 3, \"balance\": \"quick\"}|balance.policy unknown policy",
                 "{\"queue-size\": 3, \"balance\": {\"policy\": \"hash\", \"key\": \"cookie:a b\"}}|balance.key must be",
                 "{\"queue-size\": 3, \"max-ejected\": \"101%\"}|max-ejected must be a percentage",
-                "{\"queue-size\": 3, \"rate-limit\": {\"per\": \"1s\"}}|rate-limit.requests is required",
                 "{\"queue-size\": 3, \"newer\": {\"a\": [1]}}|newer is not known to this version"
             })
     void aBadOrUnknownSettingIsRefusedAndTheOthersApply(String own, String refusal) {
@@ -184,6 +210,9 @@ final class ApplicationDefaultsTest {
                 "{",
                 "[]",
                 "7",
+                "{\"rate-limit\": {\"per\": \"1s\"}}",
+                "{\"body-bytes\": \"few\"}",
+                "{\"filters\": [{\"allow\": null}]}",
                 "{\"queue-size\": 3, \"queue-size\": 4}",
                 "{\"a\":1} {}",
                 "{\"filters\": [{\"newer\": {}}]}",

@@ -137,12 +137,19 @@ class ApplicationDirectoryTest {
     }
 
     @Test
+    void aFileOfCountlessEmptyFiltersIsRefused() throws Exception {
+        write("a.scrimp.yaml", "name: a\nport: 1\nfilters:\n" + "- {}\n".repeat(20_000));
+
+        assertThat(read().toString()).contains("too many keys");
+    }
+
+    @Test
     void twoDollarSignsEscapeAVariable() throws Exception {
-        write("a.scrimp.json", "{\"name\": \"a\", \"application-port\": 1, \"paths\": [\"/$${PATH}\"]}");
+        write("a.scrimp.json", "{\"name\": \"a\", \"application-port\": 1, \"version\": \"$${PATH}\"}");
 
         assertThat(read().applications())
                 .singleElement()
-                .satisfies(application -> assertThat(application.paths()).containsExactly("/${PATH}"));
+                .satisfies(application -> assertThat(application.version()).contains("${PATH}"));
     }
 
     @Test

@@ -39,7 +39,7 @@ class BadInputTest {
                         "{\"load-balancer-config\": {\"filters\": [{\"headers\": {\"request\": {\"set\": {\"Host\":"
                                 + " \"a\"}}}}]}}",
                         "1:72 load-balancer-config.filters[0].headers.request.set.Host: the proxy writes the header"
-                                + " Host itself"),
+                                + " Host itself where it is needed; leave it out"),
                 arguments(
                         "{\"backend-config\": {\"applications\": [{\"name\": \"a\", \"application-port\": 1,"
                                 + " \"protocol\": \"tcp\", \"listen-port\": 2, \"rate-limit\": {\"requests\": 1}}]}}",

@@ -176,7 +176,8 @@ final class SharedConfigReaderTest {
         ApplicationSettings shop = defaults.of("shop", own, refused::add).orElseThrow();
 
         assertThat(blog.balance()).isEqualTo(new BalancePolicy.RandomChoice());
-        assertThat(blog.filters()).containsExactly(new AllowSpec(List.of("192.0.2.1")));
+        assertThat(blog.filters())
+                .containsExactly(new AllowSpec(List.of("192.0.2.2")), new AllowSpec(List.of("192.0.2.1")));
         assertThat(blog.queue().maxWaiting()).isEqualTo(6);
         assertThat(blog.queue().maxInFlight()).isEqualTo(9);
         assertThat(shop.balance()).isEqualTo(BalancePolicy.ROUND_ROBIN);

@@ -60,7 +60,8 @@ class ControlLoopTest {
     private ControlLoop start(
             Function<ProxySpec, List<SpecProblem>> proxy, Duration swapInterval, Duration retryInterval) {
         Clock clock = new AdjustedClock(Clock.systemUTC(), ahead::get);
-        Registry registry = new Registry(TestCluster.policy(List.of()), clock, TestCluster.NO_CERTIFICATES);
+        Registry registry =
+                new Registry(TestCluster.policy(List.of()), clock, TestCluster.NO_CERTIFICATES, TestCluster.HEAP);
         ControlOutput output = new ControlOutput() {
             @Override
             public List<SpecProblem> apply(ProxySpec spec) {

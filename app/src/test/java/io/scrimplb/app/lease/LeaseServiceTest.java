@@ -24,6 +24,7 @@ import io.scrimplb.proxy.ProxyServer;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.testing.RefusingAddress;
+import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -62,7 +63,7 @@ class LeaseServiceTest {
                 usual.forwarding(),
                 usual.forbiddenEndpoints());
         control = new ControlLoop(
-                new Registry(policy, Clock.systemUTC(), TestCluster.NO_CERTIFICATES),
+                new Registry(policy, Clock.systemUTC(), TestCluster.NO_CERTIFICATES, TestCluster.HEAP),
                 new ControlOutput() {
                     @Override
                     public List<SpecProblem> apply(ProxySpec spec) {
@@ -77,7 +78,12 @@ class LeaseServiceTest {
 
     private LeaseService service() {
         return new LeaseService(
-                control, proxy.healthChecks(), new StateDirectory(directory), "cluster", Clock.systemUTC());
+                control,
+                proxy.healthChecks(),
+                new StateDirectory(directory),
+                "cluster",
+                Clock.systemUTC(),
+                TestCluster.HEAP);
     }
 
     @AfterEach
@@ -104,6 +110,19 @@ class LeaseServiceTest {
 
     private LeaseView announce(LeaseRequest request) throws Exception {
         return leases.announce(request).get(20, TimeUnit.SECONDS);
+    }
+
+    @Test
+    void aLeaseDoesNotKeepTheStatusOfItsTime() throws Exception {
+        announce(request(RefusingAddress.portForLater(), Claims.UNLIMITED, "blog.test"));
+        WeakReference<Object> first = new WeakReference<>(control.status().registry());
+
+        announce(request(RefusingAddress.portForLater(), Claims.UNLIMITED, "blog.test"));
+
+        await().until(() -> {
+            System.gc();
+            return first.get() == null;
+        });
     }
 
     @Test

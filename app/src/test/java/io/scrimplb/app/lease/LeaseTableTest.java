@@ -3,6 +3,7 @@ package io.scrimplb.app.lease;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.registry.LeasedApplication;
+import io.scrimplb.app.registry.TestCluster;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.PortRange;
@@ -17,16 +18,21 @@ class LeaseTableTest {
     /** Characters of each application that is announced next. */
     private int chars = LONG;
 
-    private final LeaseTable table = new LeaseTable(
-            new LeaseTable.Changes() {
-                @Override
-                public void leased(LeasedApplication application) {}
+    private LeaseTable table = table(TestCluster.HEAP);
 
-                @Override
-                public void ended(String id) {}
-            },
-            new FleetClock(() -> 0),
-            application -> chars);
+    private LeaseTable table(long heapBytes) {
+        return new LeaseTable(
+                new LeaseTable.Changes() {
+                    @Override
+                    public void leased(LeasedApplication application) {}
+
+                    @Override
+                    public void ended(String id) {}
+                },
+                new FleetClock(() -> 0),
+                application -> chars,
+                heapBytes);
+    }
 
     private boolean announce(String name, Claims claims) {
         LeasedApplication usual = SimulatedBalancers.application(name, "10.0.0.7");
@@ -52,7 +58,7 @@ class LeaseTableTest {
 
     @Test
     void longAnnouncementsOfOneTokenLeaveRoomForOthers() {
-        assertThat(fill("a", token("a.test"))).isEqualTo(LeaseTable.MAX_CHARS_OF_TOKEN / LONG);
+        assertThat(fill("a", token("a.test"))).isEqualTo(LeaseTable.MAX_CHARS / 4 / LONG);
         assertThat(announce("b", token("b.test"))).isTrue();
         for (int i = 0; i < 10; i++) {
             fill("c" + i, token("c" + i + ".test"));
@@ -90,5 +96,12 @@ class LeaseTableTest {
         }
         chars = 100;
         assertThat(table.toSave()).hasSize(LeaseTable.MAX_CHARS / LONG);
+    }
+
+    @Test
+    void aSmallHeapTakesFewerLeases() {
+        table = table(8 << 20);
+
+        assertThat(fill("a", Claims.UNLIMITED)).isEqualTo(5);
     }
 }

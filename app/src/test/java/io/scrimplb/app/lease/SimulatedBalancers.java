@@ -1,6 +1,7 @@
 package io.scrimplb.app.lease;
 
 import io.scrimplb.app.registry.LeasedApplication;
+import io.scrimplb.app.registry.TestCluster;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
@@ -106,7 +107,7 @@ final class SimulatedBalancers {
         private void reset() {
             FleetClock clock = new FleetClock(this::wallMillis);
             codec = new LeaseCodec(clock);
-            table = new LeaseTable(new Served(), clock, codec::length);
+            table = new LeaseTable(new Served(), clock, codec::length, TestCluster.HEAP);
             sharing = new LeaseSharing(table, codec, this::send, address -> address, () -> now);
         }
 

@@ -40,7 +40,7 @@ class HostileAnnouncementsTest {
     void heapAndTimeStayBoundedForAnyAnnouncement(long seed) throws Exception {
         Random random = new Random(seed);
         int port = RefusingAddress.portForLater();
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(ApplicationQuota.HEAP));
+        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(MAX_HEAP_BYTES, 2));
         cluster.registry.policy(TestCluster.policy(
                 new ClaimPolicy(List.of(), List.of(), port, ApplicationDefaults.BUILT_IN, ListenerTlsPolicy.OFF)));
         cluster.backend("owner", TestCluster.http("shop", "shop.example.com"));

@@ -63,7 +63,10 @@ class RegistryClusterEventsTest {
             return cluster.clock.instant();
         };
         Registry registry = new Registry(
-                TestCluster.policy(List.of()), clock.withZone(ZoneOffset.UTC), TestCluster.NO_CERTIFICATES);
+                TestCluster.policy(List.of()),
+                clock.withZone(ZoneOffset.UTC),
+                TestCluster.NO_CERTIFICATES,
+                TestCluster.HEAP);
         registry.view(cluster.currentView());
         assertThat(registry.spec().routes()).isEmpty();
         cluster.announceTo(registry, "web1", Claims.UNLIMITED, http("blog"));
@@ -311,7 +314,8 @@ class RegistryClusterEventsTest {
 
     @Test
     void nothingIsSettledBeforeTheFirstView() {
-        Registry fresh = new Registry(TestCluster.policy(List.of()), cluster.clock, TestCluster.NO_CERTIFICATES);
+        Registry fresh = new Registry(
+                TestCluster.policy(List.of()), cluster.clock, TestCluster.NO_CERTIFICATES, TestCluster.HEAP);
         assertThat(fresh.settled()).isFalse();
         assertThat(fresh.view(cluster.currentView()).changed()).isTrue();
     }

@@ -42,6 +42,12 @@ class RegistryQuotaTest {
                 .toArray(Application[]::new);
     }
 
+    /** A cluster in which one token has room for this number of applications with one short name. */
+    private static TestCluster withRoomFor(int applications) {
+        long each = new ApplicationCost(2).announced(http("a", "d0.g0-00.example.com"));
+        return new TestCluster(List.of(), new ApplicationQuota(10 * each * applications, 2));
+    }
+
     private static long hosts(TestCluster cluster, String prefix) {
         return cluster.registry.spec().routes().stream()
                 .filter(route -> route.upstream().startsWith(prefix))
@@ -80,7 +86,7 @@ class RegistryQuotaTest {
 
     @Test
     void membersWithTokensTakeNoRoomFromTheOthers() {
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(ApplicationQuota.HEAP / 8));
+        TestCluster cluster = withRoomFor(62);
         for (int guest = 0; guest < 4; guest++) {
             cluster.limited(
                     "guest" + guest, guest % 2 == 0 ? TOKEN : OTHER_TOKEN, applications("g" + guest + "-", 100, 1));
@@ -88,15 +94,15 @@ class RegistryQuotaTest {
         assertThat(hosts(cluster, "g")).isEqualTo(2 * 62);
         assertThat(cluster.problems()).anyMatch(problem -> problem.contains("than there is room for"));
 
-        cluster.backend("web", applications("web", 400, 1));
-        assertThat(hosts(cluster, "web")).isEqualTo(400);
+        cluster.backend("web", applications("web", 300, 1));
+        assertThat(hosts(cluster, "web")).isEqualTo(300);
         assertThat(hosts(cluster, "g")).isEqualTo(2 * 62);
     }
 
     @Test
     void membersWithOneTokenLeaveRoomForAnotherToken() {
-        TestCluster cluster = new TestCluster();
-        int members = cluster.quota.limited().names() / ApplicationQuota.NAMES_PER_LIMITED_MEMBER + 1;
+        TestCluster cluster = withRoomFor(200);
+        int members = 5;
         for (int guest = 0; guest < members; guest++) {
             cluster.limited("guest" + guest, TOKEN, applications("g" + guest + "-", 100, 5));
         }
@@ -106,7 +112,7 @@ class RegistryQuotaTest {
 
     @Test
     void twentyChildrenWithOneTokenOfferAHundredApplicationsEach() {
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(4 * ApplicationQuota.HEAP));
+        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(140L << 20, 2));
         for (int rack = 0; rack < 21; rack++) {
             assertThat(cluster.problems()).isEmpty();
             cluster.limited("rack" + rack, TOKEN, applications("a", 100, 1));
@@ -117,7 +123,7 @@ class RegistryQuotaTest {
 
     @Test
     void eachVersionOfAChildTakesRoomButPushesOutNoApplication() {
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(ApplicationQuota.HEAP / 100));
+        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(400_000, 2));
         cluster.limited("child", TOKEN, version("a", 7), version("b", 0));
         cluster.limited(
                 "child",
@@ -149,7 +155,7 @@ class RegistryQuotaTest {
 
     @Test
     void freedRoomGoesToMembersThatWait() {
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(ApplicationQuota.HEAP / 8));
+        TestCluster cluster = withRoomFor(62);
         cluster.limited("first", TOKEN, applications("f", 50, 1)).limited("second", TOKEN, applications("s", 60, 1));
         assertThat(hosts(cluster, "s")).isEqualTo(12);
 
@@ -160,7 +166,7 @@ class RegistryQuotaTest {
 
     @Test
     void whatIsRememberedOfAMemberWithATokenIsBounded() {
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(ApplicationQuota.HEAP / 8));
+        TestCluster cluster = withRoomFor(62);
         for (int round = 0; round < 30; round++) {
             cluster.limited("guest", TOKEN, applications("r" + round + "-", 5, 50));
             cluster.pass(Duration.ofMillis(250));
@@ -168,6 +174,30 @@ class RegistryQuotaTest {
         assertThat(hosts(cluster, "r29-")).isEqualTo(250);
         assertThat(hosts(cluster, "r28-")).isEqualTo(250);
         assertThat(hosts(cluster, "r")).isLessThanOrEqualTo(250 + 1_000);
+    }
+
+    @Test
+    void whatIsRememberedOfAMemberWithTheSecretGivesWay() {
+        TestCluster cluster = withRoomFor(20);
+        for (int round = 0; round < 10; round++) {
+            cluster.backend("web", applications("r" + round + "-", 50, 1));
+            cluster.pass(Duration.ofSeconds(1));
+        }
+
+        assertThat(hosts(cluster, "r9-")).isEqualTo(50);
+        assertThat(hosts(cluster, "r8-")).isEqualTo(50);
+        assertThat(hosts(cluster, "r")).isLessThan(140);
+    }
+
+    @Test
+    void pathsTakeRoom() {
+        TestCluster cluster = withRoomFor(20);
+
+        cluster.backend("web", withPaths("p", 100, 32));
+
+        assertThat(cluster.registry.spec().upstreams()).hasSizeBetween(10, 20);
+        assertThat(cluster.registry.heapBytes()).isBetween(1L << 20, 3L << 20);
+        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("raise limits.memory"));
     }
 
     @Test
@@ -184,7 +214,7 @@ class RegistryQuotaTest {
 
     @Test
     void membersWithTokensLeaveRoomForNewApplicationsOnALargeHeapToo() {
-        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(64 * ApplicationQuota.HEAP));
+        TestCluster cluster = new TestCluster(List.of(), new ApplicationQuota(TestCluster.HEAP, 2));
         for (int guest = 0; guest <= ApplicationTable.MAX_APPLICATIONS / 100; guest++) {
             cluster.limited("guest" + guest, TOKEN, applications("g" + guest + "-", 100, 1));
         }

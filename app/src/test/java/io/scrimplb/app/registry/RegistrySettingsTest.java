@@ -12,7 +12,11 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.BodyLimitSpec;
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
@@ -27,6 +31,10 @@ import org.junit.jupiter.api.Timeout;
 /** The way of an application's settings from the announcement to the spec. */
 @Timeout(30)
 final class RegistrySettingsTest {
+    private static final String PROTECTED =
+            "{\"body-bytes\":9,\"filters\":[{\"allow\":\"10.0.0.0/8\",\"headers\":{\"request\":{\"remove\":\"X-User\"}}}]}";
+    private static final AllowSpec ALLOW = new AllowSpec(List.of("10.0.0.0/8"));
+
     private final TestCluster cluster = new TestCluster();
 
     private static Application shop(ApplicationProtocol protocol, String settings) {
@@ -124,5 +132,52 @@ final class RegistrySettingsTest {
         assertThat(cluster.endpoints("shop")).containsExactly("web1");
         assertThat(upstream().queue().maxInFlight()).isEqualTo(7);
         assertThat(cluster.problems()).singleElement().asString().contains("newer-", "its endpoint is left out");
+    }
+
+    @Test
+    void aBackendWithoutProtectionDoesNotOpenAnother() {
+        cluster.backend("first", shop(ApplicationProtocol.HTTP, "{}"));
+        cluster.backend("second", shop(ApplicationProtocol.HTTP, PROTECTED));
+
+        assertThat(cluster.endpoints("shop")).hasSize(2);
+        assertThat(upstream().filters())
+                .containsExactly(
+                        new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.of("x-user")), HeaderEditSpec.NONE),
+                        ALLOW,
+                        new BodyLimitSpec(9));
+    }
+
+    @Test
+    void aMemberWithATokenIsNeitherOpenedNorLocksOutTheClientsOfOthers() {
+        cluster.backend("first", shop(ApplicationProtocol.HTTP, "{}"));
+        cluster.limited(
+                "guest",
+                new Claims(List.of("*.shop.test", "shop.test"), List.of()),
+                shop(ApplicationProtocol.HTTP, PROTECTED));
+
+        assertThat(upstream().filters()).isEmpty();
+        assertThat(cluster.endpoints("shop")).containsExactly("first");
+        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("has filters that"));
+    }
+
+    /** Requests wait for the next endpoint after they have passed the filters. */
+    @Test
+    void anApplicationWithoutEndpointsKeepsItsFilters() {
+        cluster.backend("web1", shop(ApplicationProtocol.HTTP, PROTECTED))
+                .registry
+                .spec();
+        cluster.backend("web1");
+
+        assertThat(upstream().endpoints()).isEmpty();
+        assertThat(upstream().filters()).contains(ALLOW);
+    }
+
+    @Test
+    void anAnnouncedPatternClosesItsPrefix() {
+        cluster.backend("old", application("admin", ApplicationProtocol.HTTP, 8443, List.of("/admin/*"), "shop.test"));
+
+        assertThat(cluster.routes()).containsExactly("8443 shop.test /admin admin");
+        assertThat(cluster.endpoints("admin")).isEmpty();
+        assertThat(cluster.problems()).singleElement().asString().contains("write \"/admin\"");
     }
 }

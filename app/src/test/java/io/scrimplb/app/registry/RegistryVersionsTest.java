@@ -81,6 +81,20 @@ class RegistryVersionsTest {
     }
 
     @Test
+    void aWaitingVersionIsNotReachedWithoutItsFiltersAndLocksNobodyOut() {
+        cluster.backend("a", catalog("2.4.2", null)).registry.spec();
+        cluster.backend("b", catalog("2.5.1", "{\"filters\":[{\"allow\":\"10.0.0.0/8\"}]}"));
+
+        assertThat(upstream().filters()).isEmpty();
+        assertThat(upstream().endpoints()).extracting(EndpointSpec::version).containsExactly("2.4.2");
+
+        cluster.backend("a");
+
+        assertThat(upstream().filters()).hasSize(1);
+        assertThat(upstream().endpoints()).extracting(EndpointSpec::version).containsExactly("2.5.1");
+    }
+
+    @Test
     void theStatusSaysWhenAWaitingVersionStandsIn() {
         startBoth();
         ApplicationStatus status = cluster.registry.status().applications().get(0);

@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A registry with a simulated cluster. Members are called by name; their addresses are 10.0.0.n. */
 public final class TestCluster {
+    /** For applications; more than any test needs. */
+    public static final long HEAP = 2L << 30;
+
     public static final int DEFAULT_PORT = 8080;
     /** The default of allowed-listen-ports. */
     static final List<PortRange> LISTEN_PORTS = List.of(PortRange.of(80), PortRange.of(443), new PortRange(8000, 8999));
@@ -63,7 +66,7 @@ public final class TestCluster {
     }
 
     public TestCluster(List<String> allowedDomains) {
-        this(allowedDomains, new ApplicationQuota(16 * ApplicationQuota.HEAP));
+        this(allowedDomains, new ApplicationQuota(HEAP, 2));
     }
 
     TestCluster(List<String> allowedDomains, ApplicationQuota quota) {
@@ -189,11 +192,7 @@ public final class TestCluster {
     /** The registry of a load balancer that has just started. */
     Registry restarted() {
         return new Registry(
-                policy(List.of()),
-                clock,
-                NO_CERTIFICATES,
-                () -> hostAddresses,
-                new ApplicationQuota(16 * ApplicationQuota.HEAP));
+                policy(List.of()), clock, NO_CERTIFICATES, () -> hostAddresses, new ApplicationQuota(HEAP, 2));
     }
 
     void announceTo(Registry other, String name, Claims claims, Application... applications) {

@@ -21,7 +21,8 @@ class CertificateDeliveryTest {
     void certificatesAreDeliveredWhenTheProxyUsesThemAndNotBefore() throws Exception {
         Semaphore swaps = new Semaphore(1);
         CountDownLatch applying = new CountDownLatch(2);
-        Registry registry = new Registry(TestCluster.policy(List.of()), Clock.systemUTC(), TestCluster.NO_CERTIFICATES);
+        Registry registry = new Registry(
+                TestCluster.policy(List.of()), Clock.systemUTC(), TestCluster.NO_CERTIFICATES, TestCluster.HEAP);
         try (ControlLoop control = new ControlLoop(
                 registry,
                 spec -> {

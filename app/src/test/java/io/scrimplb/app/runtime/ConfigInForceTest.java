@@ -17,7 +17,10 @@ import io.scrimplb.app.store.Configuration;
 import io.scrimplb.app.store.DocumentKey;
 import io.scrimplb.app.store.Revision;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.BodyLimitSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -36,6 +39,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the file and the documents of operators work together. The file has the static backend legacy at port 1. */
 @Timeout(30)
@@ -65,7 +71,11 @@ final class ConfigInForceTest {
             }
         };
         control = new ControlLoop(
-                new Registry(TestCluster.policy(List.of()), Clock.systemUTC(), TestCluster.NO_CERTIFICATES),
+                new Registry(
+                        TestCluster.policy(List.of()),
+                        Clock.systemUTC(),
+                        TestCluster.NO_CERTIFICATES,
+                        TestCluster.HEAP),
                 output,
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC());
@@ -176,5 +186,39 @@ final class ConfigInForceTest {
                                 "{'endpoints':{'10.0.0.7:1':{'state':'disabled'}}}")))
                 .first()
                 .isEqualTo("legacy has no endpoint left, so its clients get 503");
+    }
+
+    private void protectInTheFile() throws IOException {
+        Files.writeString(file, """
+                {"load-balancer-config": {"filters": [{"allow": "10.0.0.0/8"}], "static-backends": [
+                  {"name": "legacy", "addresses": ["10.0.0.7:1"], "body-bytes": 9, "filters": [{"allow": "10.1.0.0/16"}]}]}}""");
+        assertThat(config.reload()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"defaults/applications", "applications/legacy", "static-backends/legacy"})
+    void aDocumentKeepsTheProtectionOfTheFile(String document) throws IOException {
+        protectInTheFile();
+        String addresses = document.startsWith("static") ? "'addresses':'10.0.0.7:2'," : "";
+
+        config.use(with(Configuration.EMPTY, document, "{" + addresses + "'filters':[{'headers':{}}]}"));
+
+        await().until(() -> legacy().filters().stream().anyMatch(HeadersSpec.class::isInstance));
+        assertThat(legacy().filters())
+                .contains(
+                        new AllowSpec(List.of("10.0.0.0/8")),
+                        new AllowSpec(List.of("10.1.0.0/16")),
+                        new BodyLimitSpec(9));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"defaults/applications,10.1.0.0/16", "applications/legacy,10.0.0.0/8"})
+    void aDocumentRemovesAFilterByName(String document, String kept) throws IOException {
+        protectInTheFile();
+
+        config.use(with(Configuration.EMPTY, document, "{'remove-filters':['allow']}"));
+
+        await().untilAsserted(() ->
+                assertThat(legacy().filters()).containsExactly(new AllowSpec(List.of(kept)), new BodyLimitSpec(9)));
     }
 }

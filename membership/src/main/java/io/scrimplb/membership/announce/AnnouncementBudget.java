@@ -15,16 +15,15 @@ import org.jspecify.annotations.Nullable;
  * cannot lock it out. Larger announcements also use a shared budget: one for all members with join tokens, and one for
  * all members with the cluster secret. Not thread-safe.
  *
- * <p>The limits fit into a process with 128 MB: 16 KiB for each of 1,000 backends, 8 MiB and 16 MiB are 40 MiB at most.
- * Ten applications with ten domains each take 10 KiB.
+ * <p>Ten applications with ten domains each take 10 KiB.
  */
 final class AnnouncementBudget {
     /** For each backend, bytes of heap. */
     static final long OWN_BYTES = 16L * 1024;
     /** Shared by all members with join tokens, bytes of heap. */
-    static final long TOKENS_BYTES = 8L * 1024 * 1024;
+    final long tokensBytes;
     /** Shared by all members with the cluster secret, bytes of heap. */
-    static final long SECRET_BYTES = 16L * 1024 * 1024;
+    final long secretBytes;
 
     /** Heap of an application without its strings, bytes; measured with compressed references. */
     private static final int APPLICATION_BYTES = 256;
@@ -37,6 +36,12 @@ final class AnnouncementBudget {
     private long tokens;
     private long secrets;
 
+    /** @param applicationHeapBytes heap for applications. An announcement is a small part of what an application takes */
+    AnnouncementBudget(long applicationHeapBytes) {
+        tokensBytes = applicationHeapBytes / 16;
+        secretBytes = applicationHeapBytes / 8;
+    }
+
     /**
      * Reserves room for a new announcement of a backend, in place of its last one. Returns false if there is none; the
      * last one then keeps its room.
@@ -48,7 +53,7 @@ final class AnnouncementBudget {
         long shared = Math.max(0, weight(announcement) - OWN_BYTES);
         long others =
                 (token ? tokens : secrets) - (before != null && before.token() == token ? before.sharedBytes() : 0);
-        if (shared > 0 && others + shared > (token ? TOKENS_BYTES : SECRET_BYTES)) {
+        if (shared > 0 && others + shared > (token ? tokensBytes : secretBytes)) {
             return false;
         }
         leave(id);

@@ -74,12 +74,17 @@ public final class AnnouncementExchange {
      * @param token whether this member has a join token
      */
     public AnnouncementExchange(
-            Member self, boolean token, MembershipEvents events, MessageSender sender, RandomGenerator random) {
+            Member self,
+            boolean token,
+            MembershipEvents events,
+            MessageSender sender,
+            RandomGenerator random,
+            long applicationHeapBytes) {
         this.own = new OwnAnnouncement(codec, token);
         this.view = new ClusterView(self, List.of(self), Set.of());
         this.events = events;
         this.messages = sender;
-        this.backends = new BackendTable(random);
+        this.backends = new BackendTable(random, applicationHeapBytes);
     }
 
     /**

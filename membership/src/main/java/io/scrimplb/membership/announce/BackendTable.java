@@ -73,12 +73,14 @@ public final class BackendTable {
     /** Each time varies by up to this fraction, so that many members do not act at the same time. */
     private static final double JITTER = 0.2;
 
-    private final AnnouncementBudget budget = new AnnouncementBudget();
+    private final AnnouncementBudget budget;
     private final Map<String, Backend> backends = new HashMap<>();
     private int leftOut;
     private final RandomGenerator random;
 
-    public BackendTable(RandomGenerator random) {
+    /** @param applicationHeapBytes as in {@link io.scrimplb.membership.MembershipSpec} */
+    public BackendTable(RandomGenerator random, long applicationHeapBytes) {
+        this.budget = new AnnouncementBudget(applicationHeapBytes);
         this.random = random;
     }
 

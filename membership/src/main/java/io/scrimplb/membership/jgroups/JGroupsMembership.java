@@ -78,7 +78,7 @@ public final class JGroupsMembership implements Membership {
         this.network = network;
         this.viewLog = new ViewLog(spec.clusterName(), spec.role());
         Member self = MemberAddress.decode(network.address()).orElseThrow();
-        this.dispatcher = new MembershipDispatcher(self, token, events, this::viewChanged);
+        this.dispatcher = new MembershipDispatcher(self, token, events, this::viewChanged, spec.applicationHeapBytes());
         this.seedReader = new SeedReader(
                 provider,
                 spec.role() == Role.LOAD_BALANCER && provider.store().isPresent(),

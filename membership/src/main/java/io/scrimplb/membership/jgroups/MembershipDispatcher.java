@@ -83,14 +83,24 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
      * @param token whether this member has a join token
      * @param whenViewChanged called on the same thread before {@code events} get a new view
      */
-    MembershipDispatcher(Member self, boolean token, MembershipEvents events, Consumer<ClusterView> whenViewChanged) {
+    MembershipDispatcher(
+            Member self,
+            boolean token,
+            MembershipEvents events,
+            Consumer<ClusterView> whenViewChanged,
+            long applicationHeapBytes) {
         this.self = self;
         this.events = events;
         this.whenViewChanged = whenViewChanged;
         this.members = List.of(self);
         this.view = new ClusterView(self, members, Set.of());
         this.exchange = new AnnouncementExchange(
-                self, token, new SafeEvents(events, this::runSafely), this::send, new SplittableRandom());
+                self,
+                token,
+                new SafeEvents(events, this::runSafely),
+                this::send,
+                new SplittableRandom(),
+                applicationHeapBytes);
         ScheduledThreadPoolExecutor executor = new ScheduledThreadPoolExecutor(1, task -> {
             Thread created = new Thread(task, "scrimp-membership");
             created.setDaemon(true);

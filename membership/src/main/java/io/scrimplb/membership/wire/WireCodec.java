@@ -1,7 +1,6 @@
 package io.scrimplb.membership.wire;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -12,6 +11,7 @@ import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.seed.IpLiteral;
 import io.scrimplb.seed.JsonErrorText;
+import io.scrimplb.seed.JsonLimits;
 import io.scrimplb.seed.JsonTrees;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -35,7 +35,7 @@ public final class WireCodec {
     private static final MemberFacts UNKNOWN = new MemberFacts(Claims.UNLIMITED, Optional.empty());
     private static final Pattern MEMBER_ID = Pattern.compile("[0-9a-f-]{36}");
 
-    private final JsonTrees mapper = new JsonTrees(StreamReadConstraints.builder()
+    private final JsonTrees mapper = new JsonTrees(JsonLimits.tokens(JsonLimits.MESSAGE_TOKENS)
             .maxDocumentLength(WireLimits.MESSAGE_BYTES)
             .maxNestingDepth(WireLimits.DEPTH)
             .maxStringLength(WireLimits.STRING_CHARS)
@@ -95,6 +95,7 @@ public final class WireCodec {
         int room = token
                 ? WireLimits.TOKEN_MESSAGE_BYTES - WireLimits.TOKEN_ENVELOPE_BYTES
                 : WireLimits.MESSAGE_BYTES - WireLimits.ENVELOPE_BYTES;
+        int tokens = JsonLimits.MESSAGE_TOKENS - WireLimits.ENVELOPE_TOKENS;
         int count = 0;
         for (Application application : announcement.applications()) {
             ObjectNode json = mapper.createObjectNode();
@@ -104,12 +105,21 @@ public final class WireCodec {
             } catch (JsonProcessingException e) {
                 throw new IllegalStateException("cannot write an application: " + e.getOriginalMessage(), e);
             }
-            if (room < 0 || count == WireLimits.APPLICATIONS) {
+            tokens -= tokens(json);
+            if (room < 0 || tokens < 0 || count == WireLimits.APPLICATIONS) {
                 return count;
             }
             count++;
         }
         return count;
+    }
+
+    private static int tokens(JsonNode json) {
+        int tokens = json.isContainerNode() ? 2 : 1;
+        for (JsonNode child : json) {
+            tokens += tokens(child) + (json.isObject() ? 1 : 0);
+        }
+        return tokens;
     }
 
     /** Decodes a message from another member. */

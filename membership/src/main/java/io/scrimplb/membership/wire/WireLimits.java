@@ -49,6 +49,8 @@ public final class WireLimits {
     static final int ENVELOPE_BYTES = 24 * 1024;
     /** The same for a member with a join token. */
     static final int TOKEN_ENVELOPE_BYTES = 1024;
+    /** Room in a message for everything except applications, tokens of JSON. */
+    static final int ENVELOPE_TOKENS = 1024;
     /** Lines of a report to a backend. */
     public static final int REPORT_LINES = 20;
     /** Longest line of a report, characters. */

@@ -6,6 +6,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.MembershipSpec;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -15,7 +16,7 @@ class AnnouncementBudgetTest {
     private static final Announcement SMALL = announcement(10, 10);
     private static final Announcement LARGE = announcement(100, 100);
 
-    private final AnnouncementBudget room = new AnnouncementBudget();
+    private final AnnouncementBudget room = new AnnouncementBudget(MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
 
     @Test
     void tenApplicationsWithTenDomainsEachAlwaysFit() {
@@ -32,8 +33,8 @@ class AnnouncementBudgetTest {
         int tokens = fill(true);
         long shared = AnnouncementBudget.weight(LARGE) - AnnouncementBudget.OWN_BYTES;
 
-        assertThat(tokens).isEqualTo((int) (AnnouncementBudget.TOKENS_BYTES / shared));
-        assertThat(fill(false)).isEqualTo((int) (AnnouncementBudget.SECRET_BYTES / shared));
+        assertThat(tokens).isEqualTo((int) (room.tokensBytes / shared));
+        assertThat(fill(false)).isEqualTo((int) (room.secretBytes / shared));
     }
 
     @Test

@@ -11,6 +11,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
@@ -365,8 +366,13 @@ class AnnouncementExchangeTest {
                 troubles.add(message);
             }
         };
-        AnnouncementExchange exchange =
-                new AnnouncementExchange(self, false, events, (to, message) -> sent.add(message), new Random(7));
+        AnnouncementExchange exchange = new AnnouncementExchange(
+                self,
+                false,
+                events,
+                (to, message) -> sent.add(message),
+                new Random(7),
+                MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
         exchange.viewChanged(new ClusterView(self, List.of(members), Set.of()), false, 0);
         sent.clear();
         return exchange;

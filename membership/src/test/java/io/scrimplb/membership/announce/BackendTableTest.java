@@ -6,6 +6,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.announce.BackendTable.Known;
@@ -22,7 +23,7 @@ class BackendTableTest {
     private static final Member WEB = member("web", Role.BACKEND);
     private static final Member LB = member("lb", Role.LOAD_BALANCER);
     private static final MemberFacts SECRET = facts(Claims.UNLIMITED);
-    private final BackendTable table = new BackendTable(new Random(7));
+    private final BackendTable table = new BackendTable(new Random(7), MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
 
     @Test
     void newBackendIsAskedWithGrowingPausesUntilItAnswers() {

@@ -15,6 +15,7 @@ import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.announce.AnnouncementExchange.Sender;
 import io.scrimplb.membership.trust.Grant;
@@ -200,8 +201,13 @@ class ConditionExchangeTest {
                 told.add(loadBalancer.name() + " " + progress.inFlight());
             }
         };
-        AnnouncementExchange exchange =
-                new AnnouncementExchange(self, false, events, (to, message) -> record(to, message), new Random(7));
+        AnnouncementExchange exchange = new AnnouncementExchange(
+                self,
+                false,
+                events,
+                (to, message) -> record(to, message),
+                new Random(7),
+                MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
         exchange.viewChanged(view(self, members), false, 0);
         sent.clear();
         receivers.clear();

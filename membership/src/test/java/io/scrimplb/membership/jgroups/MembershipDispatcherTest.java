@@ -7,6 +7,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.RemoteMember;
@@ -56,8 +57,12 @@ final class MembershipDispatcherTest {
         ExtendedUUID sender = MemberAddress.create(id, Role.BACKEND, "web", AT);
         RemoteMember peer = new RemoteMember(id, Role.BACKEND, AT, sender, Grant.FULL, AT.getAddress());
         try (JChannel channel = new JChannel(new SHARED_LOOPBACK());
-                MembershipDispatcher dispatcher =
-                        new MembershipDispatcher(MemberAddress.decode(self).orElseThrow(), false, NOBODY, view -> {})) {
+                MembershipDispatcher dispatcher = new MembershipDispatcher(
+                        MemberAddress.decode(self).orElseThrow(),
+                        false,
+                        NOBODY,
+                        view -> {},
+                        MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES)) {
             dispatcher.attach(channel, address -> false, any -> peer);
             for (int i = 0; i < 10; i++) {
                 dispatcher.receive(new TooHeavy().setSrc(sender));

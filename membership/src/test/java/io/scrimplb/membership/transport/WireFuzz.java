@@ -14,6 +14,7 @@ import io.scrimplb.membership.HostLoad;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
+import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.announce.AnnouncementExchange;
@@ -113,8 +114,13 @@ public final class WireFuzz {
             }
         }
         for (Member self : List.of(LB, WEB)) {
-            AnnouncementExchange exchange =
-                    new AnnouncementExchange(self, false, new Checks(), (to, message) -> {}, new Random(7));
+            AnnouncementExchange exchange = new AnnouncementExchange(
+                    self,
+                    false,
+                    new Checks(),
+                    (to, message) -> {},
+                    new Random(7),
+                    MembershipSpec.DEFAULT_APPLICATION_HEAP_BYTES);
             exchange.viewChanged(new ClusterView(self, List.of(LB, OTHER, WEB, WEB2), Set.of()), false, 0);
             if (self.role() == Role.BACKEND) {
                 exchange.condition(new BackendCondition(Optional.empty(), Set.of(), Optional.empty()), 0);

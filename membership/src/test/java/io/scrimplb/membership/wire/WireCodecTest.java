@@ -476,4 +476,12 @@ class WireCodecTest {
     private static String announcement(String applications) {
         return "{\"v\":1,\"type\":\"announcement\",\"revision\":1,\"applications\":[" + applications + "]}";
     }
+
+    @Test
+    void aMessageOfCountlessEmptyObjectsIsRefusedWhileItIsParsed() {
+        // Without its end, so a parser that came that far would report something else.
+        byte[] bytes = ("{\"v\":1,\"filters\":[" + "{},".repeat(85_000)).getBytes(StandardCharsets.UTF_8);
+
+        assertThat(new WireCodec().decode(bytes, 0, bytes.length).toString()).contains("too many keys");
+    }
 }

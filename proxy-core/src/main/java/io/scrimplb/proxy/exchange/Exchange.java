@@ -123,7 +123,7 @@ public final class Exchange {
         ClientStream from = client();
         // The endpoint may turn out to speak either version of HTTP. The body then gets its chunks when it is sent.
         request.begin(head, route.upstream().connection().protocol() == EndpointProtocol.HTTP);
-        request.limit(facts.maxBodyBytes);
+        request.limit(facts);
         search.begin(route.upstream(), snapshot().connectTimeout(), from.peer(), from.listener(), head.hasBody());
         search.describe(head, proxies());
         facts.inTree(from, route.upstream(), head, proxies());

@@ -58,9 +58,10 @@ public final class OutgoingRequest {
         }
     }
 
-    /** Limits a body whose length is not announced. Call after {@link #begin}. */
-    void limit(long bytes) {
-        maxBytes = bytes;
+    /** Applies what filters decided to the size of the body and to its trailer. Call after {@link #begin}. */
+    void limit(RequestFacts facts) {
+        maxBytes = facts.maxBodyBytes;
+        body.editTrailers(facts.requestEdits);
     }
 
     private @Nullable ByteBuf take(ByteBuf in, ByteBufAllocator allocator) throws MalformedBodyException {

@@ -43,7 +43,7 @@ public final class OwnRequest {
         RequestFacts facts = new RequestFacts();
         facts.take(head, new RequestIds(ThreadLocalRandom.current()));
         if (filters != null) {
-            filters.editRequest(facts.requestEdits);
+            filters.editRequest(head, from, facts.requestEdits);
         }
         InetSocketAddress local = new InetSocketAddress(from, site.port());
         ClientPeer peer = new ClientPeer(

@@ -30,9 +30,9 @@ public final class RequestFacts {
     public boolean prefersJson;
 
     /** Changes to the headers of the request and of the application's final response. */
-    final HeaderEdits requestEdits = new HeaderEdits();
+    final HeaderEdits requestEdits = HeaderEdits.ofRequest();
 
-    final HeaderEdits responseEdits = new HeaderEdits();
+    final HeaderEdits responseEdits = HeaderEdits.ofResponse();
 
     /** Limit for the body, set by filters. */
     long maxBodyBytes;
@@ -49,16 +49,20 @@ public final class RequestFacts {
     /** Whether a parent in a tree of load balancers sent the request. */
     boolean fromParent;
 
+    /** The client that a trusted peer named, as text; null if the peer is not trusted. */
+    byte @Nullable [] forwardedClient;
+
     /** The only address to write into {@code X-Forwarded-For} of a trusted peer; null to add the peer to what it sent. */
     byte @Nullable [] treeClient;
 
-    /** Notes the request's place in a tree. The top decides who the client is; the levels below don't know its trusted proxies. */
+    /** Notes the request's client and its place in a tree. The top decides who the client is; the levels below don't know its trusted proxies. */
     void inTree(ClientStream from, Upstream to, RequestHead head, TrustedNetworks proxies) {
         fromParent = from.listener().forParents();
-        if (proxies != TrustedNetworks.NONE && (fromParent || to.levelsBelow() > 0)) {
-            treeClient = ClientPeer.literal(
+        if (proxies != TrustedNetworks.NONE) {
+            forwardedClient = ClientPeer.literal(
                             ForwardedClient.of(head, proxies, from.peer().inet()))
                     .getBytes(StandardCharsets.US_ASCII);
+            treeClient = fromParent || to.levelsBelow() > 0 ? forwardedClient : null;
         }
     }
 
@@ -85,6 +89,7 @@ public final class RequestFacts {
         maxBodyBytes = Long.MAX_VALUE;
         fromParent = false;
         treeClient = null;
+        forwardedClient = null;
         logged = LogSpec.ALL;
         connectionLogin = head.connectionLogin;
         upgrade = head.upgrade ? head.value(head.upgradeLine) : "";

@@ -36,8 +36,8 @@ public final class RequestPreview implements FilteredRequest {
     private @Nullable LocalReply reply;
 
     // What the current filter has done.
-    private HeaderEdits requestEdits = new HeaderEdits();
-    private HeaderEdits responseEdits = new HeaderEdits();
+    private HeaderEdits requestEdits = HeaderEdits.ofRequest();
+    private HeaderEdits responseEdits = HeaderEdits.ofResponse();
     private long maxBodyBytes;
     private @Nullable Runnable abandoned;
 
@@ -103,8 +103,8 @@ public final class RequestPreview implements FilteredRequest {
     }
 
     private boolean passes(RequestFilter filter, boolean ofRoute) {
-        requestEdits = new HeaderEdits();
-        responseEdits = new HeaderEdits();
+        requestEdits = HeaderEdits.ofRequest();
+        responseEdits = HeaderEdits.ofResponse();
         maxBodyBytes = Long.MAX_VALUE;
         LocalReply own = filter.preview(this);
         Runnable waiting = abandoned;

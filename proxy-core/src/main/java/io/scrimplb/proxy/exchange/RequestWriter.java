@@ -27,6 +27,7 @@ public final class RequestWriter {
     private static final byte[] X_FORWARDED_PROTO_HTTPS = "X-Forwarded-Proto: https\r\n".getBytes(US_ASCII);
     private static final byte[] X_FORWARDED_PORT = "X-Forwarded-Port: ".getBytes(US_ASCII);
     private static final byte[] X_FORWARDED_HOST = "X-Forwarded-Host: ".getBytes(US_ASCII);
+    private static final byte[] X_REAL_IP = "X-Real-IP: ".getBytes(US_ASCII);
     private static final byte[] X_REQUEST_ID = "X-Request-Id: ".getBytes(US_ASCII);
     private static final byte[] LIST_SEPARATOR = {',', ' '};
     private static final byte[] SLASH = {'/'};
@@ -75,6 +76,11 @@ public final class RequestWriter {
             protoLine(peer, out);
             authorityLine(X_FORWARDED_HOST, head, peer, out);
             portLine(peer, out);
+        }
+        if (edits == null || !edits.drops(X_REAL_IP, 0, X_REAL_IP.length - ": ".length())) {
+            out.put(X_REAL_IP);
+            out.put(facts.forwardedClient == null ? peer.address() : facts.forwardedClient);
+            out.crlf();
         }
         out.put(X_REQUEST_ID);
         facts.putRequestId(out);
@@ -127,6 +133,7 @@ public final class RequestWriter {
                 case HeaderField.X_FORWARDED_PROTO,
                         HeaderField.X_FORWARDED_HOST,
                         HeaderField.X_FORWARDED_PORT,
+                        HeaderField.CLIENT_ADDRESS,
                         HeaderField.OTHER_FORWARDING -> trusted;
                 default -> false;
             };

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BodyLimitSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -11,6 +12,7 @@ import io.scrimplb.proxy.spec.LogSpec;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.TraceSpec;
+import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -113,11 +115,11 @@ public final class FilterChain {
         return new FilterChain(List.of(request -> LocalReply.BAD_FILTER), Map.of());
     }
 
-    /** Adds what the filters change in the header of every request. */
-    public void editRequest(HeaderEdits edits) {
+    /** Adds what the filters change in the header of a request. */
+    public void editRequest(RequestHead head, InetAddress client, HeaderEdits edits) {
         for (RequestFilter filter : filters) {
             if (filter instanceof HeadersFilter headers) {
-                headers.editRequest(edits);
+                headers.editRequest(head, client, edits);
             }
         }
     }

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.filter;
 
-import io.scrimplb.proxy.http.Ascii;
+import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.RateLimitSpec;
@@ -68,7 +68,15 @@ final class RateLimitFilter implements RequestFilter {
         if (!header.isEmpty()) {
             RequestHead head = request.head();
             for (int i = 0; i < head.lines.count; i++) {
-                if (Ascii.equals(head.bytes, head.lines.nameStart[i], head.lines.nameEnd[i], header)) {
+                int kind = head.lines.kind[i];
+                // A line that is not forwarded must not count either.
+                boolean forged = kind == HeaderField.LOOK_ALIKE
+                        || kind == HeaderField.X_REAL_IP
+                        || (!request.trusted()
+                                && (kind == HeaderField.CLIENT_ADDRESS || kind == HeaderField.OTHER_FORWARDING));
+                if (!forged
+                        && HeaderField.isSpellingOf(
+                                head.bytes, head.lines.nameStart[i], head.lines.nameEnd[i], header)) {
                     return rates.client(head.bytes, head.lines.valueStart[i], head.lines.valueEnd[i], ~salt);
                 }
             }

@@ -45,6 +45,7 @@ final class ResponseFraming {
             chunked = modern;
             closeDelimited = !modern;
         }
+        body.editTrailers(request.responseEdits());
         persistent = mayPersist && request.keepAlive && !closeDelimited;
     }
 

@@ -255,7 +255,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     /** Ends the exchange after the whole response was passed on. */
     private void finish(Exchange current, StreamInput in) {
-        byte[] rest = in.trailers();
+        byte[] rest = body.edited(in.trailers());
         if (body.awaitsEnd()) {
             ByteBuf chunk = body.end(rest, connection.context().alloc());
             if (chunk != null) {

@@ -64,6 +64,7 @@ public final class ChunkedBody {
     private boolean framing;
     private boolean blanks;
     private boolean keepTrailers;
+    private @Nullable HeaderEdits edits;
     private @Nullable ByteArrayOutputStream trailers;
     private byte[] allowedTrailers = TrailerFields.NONE;
 
@@ -94,8 +95,14 @@ public final class ChunkedBody {
         extensionExcess = 0;
         framing = keepFraming;
         keepTrailers = passTrailers;
+        edits = null;
         trailers = null;
         allowedTrailers = TrailerFields.NONE;
+    }
+
+    /** See {@link MessageBody#editTrailers}. */
+    void editTrailers(@Nullable HeaderEdits ofHeader) {
+        edits = ofHeader;
     }
 
     public boolean done() {
@@ -293,7 +300,7 @@ public final class ChunkedBody {
         }
         section.write('\r');
         section.write('\n');
-        byte[] allowed = TrailerFields.allowed(section.toByteArray());
+        byte[] allowed = TrailerFields.without(TrailerFields.allowed(section.toByteArray()), edits);
         if (keepTrailers && framing && allowed.length > 0) {
             copyOut(in, allocator).writeBytes(allowed);
         } else if (keepTrailers) {

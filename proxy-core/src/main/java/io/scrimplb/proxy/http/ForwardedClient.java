@@ -3,50 +3,141 @@ package io.scrimplb.proxy.http;
 import io.netty.util.NetUtil;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /** Finds the client of a request that came through trusted proxies. */
 public final class ForwardedClient {
+    /** 0.0.0.0, for a client whose address cannot be read. It must not get the rights of the proxy that it came through. */
+    private static final InetAddress UNKNOWN = NetUtil.createInetAddressFromIpAddressString("0.0.0.0");
+
+    private static final int MAX_PORT = 65_535;
+    private static final int MAX_OCTET = 255;
+
     private ForwardedClient() {}
 
     /**
-     * The client of a request.
+     * The last address in {@code X-Forwarded-For} that is not a trusted proxy. Anybody could have written the addresses before it.
+     * {@code X-Real-IP} counts only without that header, because many proxies pass on what their clients write there.
      *
-     * @param trusted networks whose {@code X-Forwarded-For} counts
-     * @param peer sender of the request
+     * @param trusted networks whose headers count
+     * @param peer sender of the request, which is the result if it is not trusted or sends neither header
+     * @return 0.0.0.0 if the entry that names the client is not an address
      */
     public static InetAddress of(RequestHead head, TrustedNetworks trusted, InetAddress peer) {
         if (!trusted.contains(peer)) {
             return peer;
         }
-        StringBuilder forwardedFor = new StringBuilder();
-        HeaderLines lines = head.lines;
-        for (int i = 0; i < lines.count; i++) {
-            if (lines.kind[i] == HeaderField.X_FORWARDED_FOR) {
-                forwardedFor.append(',').append(head.value(i));
-            }
+        InetAddress client = named(head.lines, HeaderField.X_FORWARDED_FOR, trusted);
+        if (client == null) {
+            client = named(head.lines, HeaderField.X_REAL_IP, trusted);
         }
-        return of(forwardedFor.toString(), trusted, peer);
+        return client == null ? peer : client;
     }
 
-    /**
-     * The last address in the list that is not a trusted proxy. Anybody could have written the addresses before it.
-     *
-     * @param forwardedFor value of {@code X-Forwarded-For}
-     * @param peer sender of the request, which is the result if the list has no valid address
-     */
-    private static InetAddress of(String forwardedFor, TrustedNetworks trusted, InetAddress peer) {
-        InetAddress client = peer;
-        int end = forwardedFor.length();
-        while (end > 0 && trusted.contains(client)) {
-            int comma = forwardedFor.lastIndexOf(',', end - 1);
-            InetAddress before = NetUtil.createInetAddressFromIpAddressString(
-                    forwardedFor.substring(comma + 1, end).strip());
-            if (before == null) {
-                break;
+    /** Null without a line of this kind. */
+    private static @Nullable InetAddress named(HeaderLines lines, int kind, TrustedNetworks trusted) {
+        byte[] b = lines.bytes;
+        InetAddress client = null;
+        for (int i = lines.count - 1; i >= 0; i--) {
+            if (lines.kind[i] != kind) {
+                continue;
             }
-            client = before;
-            end = comma;
+            client = client == null ? UNKNOWN : client;
+            int end = lines.valueEnd[i];
+            while (end > lines.valueStart[i]) {
+                if (b[end - 1] == ',' || Ascii.isBlank(b[end - 1])) {
+                    end--;
+                    continue;
+                }
+                int start = afterLast(',', b, lines.valueStart[i], end);
+                while (Ascii.isBlank(b[start])) {
+                    start++;
+                }
+                client = entry(b, start, end);
+                if (client == null) {
+                    return UNKNOWN;
+                }
+                if (!trusted.contains(client)) {
+                    return client;
+                }
+                end = start;
+            }
         }
         return client;
+    }
+
+    /** An address, which may have quotes and a port. */
+    private static @Nullable InetAddress entry(byte[] b, int start, int end) {
+        int quotes = end - start > 2 && b[start] == '"' && b[end - 1] == '"' ? 1 : 0;
+        int from = start + quotes;
+        int to = end - quotes;
+        int port = afterLast(':', b, from, to);
+        InetAddress whole = address(b, from, to);
+        return whole == null && port > from && number(b, port, to, MAX_PORT) >= 0 ? address(b, from, port - 1) : whole;
+    }
+
+    /** An IPv6 address may have brackets and a zone. A mapped one becomes IPv4. */
+    private static @Nullable InetAddress address(byte[] b, int start, int end) {
+        if (afterLast(':', b, start, end) == start) {
+            return ipv4(b, start, end);
+        }
+        int brackets = b[start] == '[' && b[end - 1] == ']' ? 1 : 0;
+        int from = start + brackets;
+        int to = end - brackets;
+        int zone = afterLast('%', b, from, to);
+        if (zone > from) {
+            for (int i = zone; i < to; i++) {
+                if (!Ascii.isHost(b[i])) {
+                    return null;
+                }
+            }
+            to = zone - 1;
+        }
+        return NetUtil.createInetAddressFromIpAddressString(new String(b, from, to - from, StandardCharsets.US_ASCII));
+    }
+
+    private static @Nullable InetAddress ipv4(byte[] b, int start, int end) {
+        byte[] octets = new byte[4];
+        int to = end;
+        for (int i = octets.length - 1; i >= 0; i--) {
+            int from = i == 0 ? start : afterLast('.', b, start, to);
+            int octet = number(b, from, to, MAX_OCTET);
+            if (octet < 0) {
+                return null;
+            }
+            octets[i] = (byte) octet;
+            to = from - 1;
+        }
+        try {
+            return InetAddress.getByAddress(octets);
+        } catch (UnknownHostException impossible) {
+            throw new IllegalStateException("four bytes are an address", impossible);
+        }
+    }
+
+    /** A decimal number, or -1. Refuses leading zeros, which mean octal to some programs. */
+    private static int number(byte[] b, int start, int end, int max) {
+        if (end <= start || (b[start] == '0' && end - start > 1)) {
+            return -1;
+        }
+        int value = 0;
+        for (int i = start; i < end; i++) {
+            value = value * 10 + b[i] - '0';
+            if (!Ascii.isDigit(b[i]) || value > max) {
+                return -1;
+            }
+        }
+        return value;
+    }
+
+    /** The index after the last occurrence of a character; {@code start} without one. */
+    private static int afterLast(char wanted, byte[] b, int start, int end) {
+        int at = end;
+        while (at > start && b[at - 1] != wanted) {
+            at--;
+        }
+        return at;
     }
 }

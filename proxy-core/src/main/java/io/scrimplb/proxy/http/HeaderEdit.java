@@ -58,9 +58,20 @@ public final class HeaderEdit {
         if (!token) {
             throw new IllegalArgumentException("not the name of a header: " + name);
         }
-        if (!HeaderField.isEditable(HeaderField.kind(bytes, 0, bytes.length))) {
-            throw new IllegalArgumentException("the proxy writes the header " + name + " itself");
+        if (name.indexOf('*') >= 0 || "-+^~$%".indexOf(name.charAt(0)) >= 0 || name.indexOf('|') >= 0) {
+            throw new IllegalArgumentException(
+                    name + " would be taken literally; write the full name of each header in set, add or remove");
         }
+        if (!HeaderField.isEditable(kind(name))) {
+            throw new IllegalArgumentException(
+                    "the proxy writes the header " + name + " itself where it is needed; leave it out");
+        }
+    }
+
+    /** The {@link HeaderField} of a name. */
+    public static int kind(String name) {
+        byte[] bytes = name.getBytes(StandardCharsets.ISO_8859_1);
+        return HeaderField.kind(bytes, 0, bytes.length);
     }
 
     /** The field's name in lower case. */
@@ -69,8 +80,11 @@ public final class HeaderEdit {
     }
 
     /** Whether it removes the message's own lines with this name. */
-    boolean replaces(byte[] b, int nameStart, int nameEnd) {
-        return replaces && Ascii.equals(b, nameStart, nameEnd, name);
+    boolean replaces(byte[] b, int nameStart, int nameEnd, boolean anySpelling) {
+        return replaces
+                && (anySpelling
+                        ? HeaderField.isSpellingOf(b, nameStart, nameEnd, name)
+                        : Ascii.equals(b, nameStart, nameEnd, name));
     }
 
     /** Whether it has no effect if {@code later} is applied after it. */

@@ -6,8 +6,23 @@ import java.util.Arrays;
 public final class HeaderEdits {
     private static final HeaderEdit[] NONE = {};
 
+    private final boolean anySpelling;
     private HeaderEdit[] edits = NONE;
     private int count;
+
+    private HeaderEdits(boolean anySpelling) {
+        this.anySpelling = anySpelling;
+    }
+
+    /** For a request. To set or remove a field also removes its {@linkplain HeaderField#isSpellingOf other spellings}. */
+    public static HeaderEdits ofRequest() {
+        return new HeaderEdits(true);
+    }
+
+    /** For a response. Clients tell spellings apart. */
+    public static HeaderEdits ofResponse() {
+        return new HeaderEdits(false);
+    }
 
     /** Adds a change. It also applies to the lines that earlier ones add. */
     public void put(HeaderEdit edit) {
@@ -39,11 +54,20 @@ public final class HeaderEdits {
     /** Whether a line of the message, named by these bytes, is left out. */
     public boolean drops(byte[] b, int nameStart, int nameEnd) {
         for (int i = 0; i < count; i++) {
-            if (edits[i].replaces(b, nameStart, nameEnd)) {
+            if (edits[i].replaces(b, nameStart, nameEnd, anySpelling)) {
                 return true;
             }
         }
         return false;
+    }
+
+    /** Length of all new lines. */
+    public int bytes() {
+        int bytes = 0;
+        for (int i = 0; i < count; i++) {
+            bytes += edits[i].line().length;
+        }
+        return bytes;
     }
 
     /** Writes the new lines. */

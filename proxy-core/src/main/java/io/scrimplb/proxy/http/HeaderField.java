@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.http;
 
+import java.util.Arrays;
+
 /** The header fields that a proxy treats specially. A kind is a number, so that a parsed head fits into arrays of numbers. */
 public final class HeaderField {
     /** Any other field. It is forwarded unchanged. */
@@ -22,7 +24,7 @@ public final class HeaderField {
     public static final int X_FORWARDED_PORT = 13;
     public static final int X_REQUEST_ID = 14;
 
-    /** {@code Forwarded}, {@code X-Real-IP} and other {@code X-Forwarded-*}. Only forwarded for trusted peers. */
+    /** {@code Forwarded} and other {@code X-Forwarded-*}. Only forwarded for trusted peers. */
     public static final int OTHER_FORWARDING = 15;
 
     public static final int ACCEPT = 16;
@@ -44,9 +46,52 @@ public final class HeaderField {
     /** {@code WWW-Authenticate} and {@code Proxy-Authenticate}. */
     public static final int AUTHENTICATE = 22;
 
+    public static final int X_REAL_IP = 23;
+
+    /** Other fields in which applications look for the client's address. Only forwarded for trusted peers. */
+    public static final int CLIENT_ADDRESS = 24;
+
     private static final String FORWARDED_FAMILY = "x-forwarded-";
 
+    /** The names of {@link #CLIENT_ADDRESS}, by their length. */
+    private static final String[][] CLIENT_ADDRESSES = byLength(
+            "cf-connecting-ip",
+            "cf-connecting-ipv6",
+            "cf-pseudo-ipv4",
+            "client-ip",
+            "cloudfront-viewer-address",
+            "do-connecting-ip",
+            "fastly-client-ip",
+            "fly-client-ip",
+            "forwarded-for",
+            "proxy-client-ip",
+            "true-client-ip",
+            "wl-proxy-client-ip",
+            "x-appengine-user-ip",
+            "x-azure-clientip",
+            "x-client-ip",
+            "x-cluster-client-ip",
+            "x-envoy-external-address",
+            "x-original-forwarded-for",
+            "x-originating-ip",
+            "x-remote-addr",
+            "x-remote-ip");
+
     private HeaderField() {}
+
+    private static String[][] byLength(String... names) {
+        int longest = 0;
+        for (String name : names) {
+            longest = Math.max(longest, name.length());
+        }
+        String[][] table = new String[longest + 1][0];
+        for (String name : names) {
+            String[] row = Arrays.copyOf(table[name.length()], table[name.length()].length + 1);
+            row[row.length - 1] = name;
+            table[name.length()] = row;
+        }
+        return table;
+    }
 
     /** The kind of a field name. Ignores case. */
     public static int kind(byte[] b, int offset, int length) {
@@ -63,7 +108,7 @@ public final class HeaderField {
             case 6 -> is(b, offset, "expect") ? EXPECT : is(b, offset, "accept") ? ACCEPT : OTHER;
             case 7 -> is(b, offset, "upgrade") ? UPGRADE : is(b, offset, "trailer") ? TRAILER : OTHER;
             case 8 -> lookAlikeOr(b, offset, "cdn-loop", CDN_LOOP);
-            case 9 -> forwarding(b, offset, "forwarded", "x-real-ip");
+            case 9 -> is(b, offset, "forwarded") ? OTHER_FORWARDING : lookAlikeOr(b, offset, "x-real-ip", X_REAL_IP);
             case 10 -> ofLength10(b, offset);
             case 12 -> lookAlikeOr(b, offset, "x-request-id", X_REQUEST_ID);
             case 13 -> is(b, offset, "authorization") ? AUTHORIZATION : OTHER;
@@ -86,8 +131,15 @@ public final class HeaderField {
         };
     }
 
-    /** Other X-Forwarded-* fields that an application may believe, such as -Prefix, -Server and -Ssl. */
+    /** Other fields that an application may believe: addresses of the client, and X-Forwarded-Prefix, -Ssl and so on. */
     private static int family(byte[] b, int offset, int length) {
+        if (length < CLIENT_ADDRESSES.length) {
+            for (String name : CLIENT_ADDRESSES[length]) {
+                if (isAlike(b, offset, name)) {
+                    return is(b, offset, name) ? CLIENT_ADDRESS : LOOK_ALIKE;
+                }
+            }
+        }
         return length > FORWARDED_FAMILY.length() ? lookAlikeOr(b, offset, FORWARDED_FAMILY, OTHER_FORWARDING) : OTHER;
     }
 
@@ -102,16 +154,24 @@ public final class HeaderField {
                     X_FORWARDED_HOST,
                     X_FORWARDED_PORT,
                     X_REQUEST_ID,
+                    X_REAL_IP,
+                    CLIENT_ADDRESS,
                     OTHER_FORWARDING,
                     CDN_LOOP -> true;
             default -> false;
         };
     }
 
-    /** Whether the proxy forwards fields of this kind as they are, so that a filter may change them. */
+    /** Whether fields of this kind name the client's address. */
+    public static boolean namesClient(int kind) {
+        return kind == X_REAL_IP || kind == CLIENT_ADDRESS;
+    }
+
+    /** Whether a filter may change fields of this kind. */
     static boolean isEditable(int kind) {
         return switch (kind) {
             case OTHER, ACCEPT, USER_AGENT, STRICT_TRANSPORT_SECURITY, AUTHORIZATION, AUTHENTICATE -> true;
+            case OTHER_FORWARDING, X_REAL_IP, CLIENT_ADDRESS -> true;
             default -> false;
         };
     }
@@ -145,25 +205,32 @@ public final class HeaderField {
         return kind == OTHER ? lookAlikeOr(b, offset, "x-forwarded-port", X_FORWARDED_PORT) : kind;
     }
 
-    private static int forwarding(byte[] b, int offset, String first, String second) {
-        int kind = lookAlikeOr(b, offset, first, OTHER_FORWARDING);
-        return kind == OTHER ? lookAlikeOr(b, offset, second, OTHER_FORWARDING) : kind;
-    }
-
     private static int lookAlikeOr(byte[] b, int offset, String word, int kind) {
         return is(b, offset, word) ? kind : lookAlike(b, offset, word);
     }
 
-    /** Compares like {@link #is}, but accepts any character except letters and digits instead of a hyphen. */
     private static int lookAlike(byte[] b, int offset, String word) {
+        return isAlike(b, offset, word) ? LOOK_ALIKE : OTHER;
+    }
+
+    /**
+     * Whether CGI, WSGI or PHP may take a field name for another. They ignore case, and turn what is not a letter or digit into an
+     * underscore.
+     *
+     * @param name in lower case
+     */
+    public static boolean isSpellingOf(byte[] b, int start, int end, String name) {
+        return end - start == name.length() && isAlike(b, start, name);
+    }
+
+    private static boolean isAlike(byte[] b, int offset, String word) {
         for (int i = 0; i < word.length(); i++) {
-            int lower = b[offset + i] | 0x20;
-            boolean same = word.charAt(i) == '-' ? !isLetterOrDigit(b[offset + i]) : lower == word.charAt(i);
-            if (!same) {
-                return OTHER;
+            byte wanted = (byte) word.charAt(i);
+            if ((b[offset + i] | 0x20) != wanted && (isLetterOrDigit(wanted) || isLetterOrDigit(b[offset + i]))) {
+                return false;
             }
         }
-        return LOOK_ALIKE;
+        return true;
     }
 
     private static boolean isLetterOrDigit(byte b) {

@@ -24,6 +24,7 @@ public final class MessageBody {
     private long received;
     private boolean asChunks;
     private boolean keepTrailers;
+    private @Nullable HeaderEdits edits;
     private boolean ended;
     private byte[] trailers = TrailerFields.NONE;
 
@@ -35,6 +36,7 @@ public final class MessageBody {
 
     /** Prepares for a message without a body. */
     public void none() {
+        edits = null;
         kind = Kind.NONE;
         trailers = TrailerFields.NONE;
     }
@@ -72,6 +74,23 @@ public final class MessageBody {
         received = 0;
     }
 
+    /**
+     * Keeps the fields that were set or removed in the header out of the trailer. Call it after preparing for the body.
+     *
+     * @param ofHeader must not change until the body ends; null for none
+     */
+    public void editTrailers(@Nullable HeaderEdits ofHeader) {
+        edits = ofHeader;
+        if (kind == Kind.CHUNKED) {
+            chunks().editTrailers(ofHeader);
+        }
+    }
+
+    /** What {@link #editTrailers} leaves of allowed trailer lines. */
+    public byte[] edited(byte[] lines) {
+        return TrailerFields.without(lines, edits);
+    }
+
     public boolean done() {
         return switch (kind) {
             case NONE -> true;
@@ -99,7 +118,7 @@ public final class MessageBody {
      */
     public @Nullable ByteBuf end(byte[] lines, ByteBufAllocator allocator) {
         ended = true;
-        byte[] passing = keepTrailers ? lines : TrailerFields.NONE;
+        byte[] passing = keepTrailers ? edited(lines) : TrailerFields.NONE;
         if (asChunks) {
             return ChunkedBody.lastChunk(passing, allocator);
         }

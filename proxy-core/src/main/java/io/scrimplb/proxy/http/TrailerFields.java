@@ -4,6 +4,8 @@ import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 import java.util.Set;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Filters trailer fields. Removes all that concern framing, routing, authentication or the treatment of the content (RFC 9110, 6.5.1),
@@ -36,6 +38,9 @@ public final class TrailerFields {
             "warning",
             "www-authenticate");
 
+    /** See {@link HeaderField#isSpellingOf}. */
+    private static final Pattern SEPARATOR = Pattern.compile("[^a-z0-9-]");
+
     /** No lines. */
     public static final byte[] NONE = {};
 
@@ -53,15 +58,40 @@ public final class TrailerFields {
         }
         ByteArrayOutputStream kept = new ByteArrayOutputStream();
         for (int i = 0; i < lines.count; i++) {
-            if (lines.kind[i] != HeaderField.OTHER) {
-                continue;
-            }
+
             int start = lines.nameStart[i];
             String name = new String(section, start, lines.nameEnd[i] - start, StandardCharsets.US_ASCII)
                     .toLowerCase(Locale.ROOT);
-            if (!FORBIDDEN.contains(name) && !name.startsWith("if-")) {
+            if (!isForbidden(SEPARATOR.matcher(name).replaceAll("-"))) {
                 kept.write(section, start, lines.lineEnd(i) - start);
             }
+        }
+        return kept.toByteArray();
+    }
+
+    private static boolean isForbidden(String name) {
+        return HeaderEdit.kind(name) != HeaderField.OTHER || FORBIDDEN.contains(name) || name.startsWith("if-");
+    }
+
+    /**
+     * Leaves out the fields that were set or removed in the header.
+     *
+     * @param lines as returned by {@link #allowed}
+     * @param edits null for none
+     */
+    static byte[] without(byte[] lines, @Nullable HeaderEdits edits) {
+        if (edits == null || edits.count() == 0 || lines.length == 0) {
+            return lines;
+        }
+        ByteArrayOutputStream kept = new ByteArrayOutputStream(lines.length);
+        String text = new String(lines, StandardCharsets.ISO_8859_1);
+        int start = 0;
+        while (start < lines.length) {
+            int end = text.indexOf('\n', start) + 1;
+            if (!edits.drops(lines, start, text.indexOf(':', start))) {
+                kept.write(lines, start, end - start);
+            }
+            start = end;
         }
         return kept.toByteArray();
     }

@@ -21,7 +21,6 @@ import org.jspecify.annotations.Nullable;
 public final class SpecValidator {
     private static final int MAX_HOST_LENGTH = 255;
     private static final Pattern IPV6_HOST = Pattern.compile("\\[[0-9a-f:.]+]");
-    private static final Pattern NOT_NORMAL = Pattern.compile("//|/\\.\\.?(/|$)|[%?#;\\\\]");
 
     private static final Pattern CHECKED_PATH = Pattern.compile("/[!-~&&[^#]]*");
 
@@ -263,13 +262,8 @@ public final class SpecValidator {
     }
 
     private static @Nullable String pathFault(String path) {
-        if (!path.startsWith("/")) {
-            return "the path does not start with a slash";
-        }
-        // Routing uses the normalised path, so such a prefix would never match.
-        return NOT_NORMAL.matcher(path).find()
-                ? "the path contains //, a dot segment, %, ?, #, ; or a backslash, so it would never match"
-                : null;
+        String fault = PathPrefix.fault(path);
+        return fault == null ? null : "the path " + fault;
     }
 
     /** Returns the limits if they are in range, else the defaults. */

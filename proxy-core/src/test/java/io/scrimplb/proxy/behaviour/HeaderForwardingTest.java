@@ -20,7 +20,13 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(60)
 class HeaderForwardingTest {
     private static final Set<String> OURS = Set.of(
-            "x-forwarded-for", "x-forwarded-proto", "x-forwarded-host", "x-forwarded-port", "x-request-id", "cdn-loop");
+            "x-forwarded-for",
+            "x-forwarded-proto",
+            "x-forwarded-host",
+            "x-forwarded-port",
+            "x-real-ip",
+            "x-request-id",
+            "cdn-loop");
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

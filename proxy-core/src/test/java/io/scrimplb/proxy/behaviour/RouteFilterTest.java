@@ -26,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The filters that an application can have. */
@@ -223,5 +224,81 @@ class RouteFilterTest {
 
         assertThat(status()).isEqualTo(503);
         assertThat(endpoint.requests()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "203.0.113.5:41000|203.0.113.5",
+                "[2001:db8::5]:41000|2001:db8:0:0:0:0:0:5",
+                "[2001:db8::5]|2001:db8:0:0:0:0:0:5",
+                "\"[2001:db8::5]:1\"|2001:db8:0:0:0:0:0:5",
+                "2001:db8::5:80|2001:db8:0:0:0:0:5:80",
+                "2001:db8:0:0:0:0:0:5:41000|2001:db8:0:0:0:0:0:5",
+                "fe80::5%eth0|fe80:0:0:0:0:0:0:5",
+                "::ffff:203.0.113.5|203.0.113.5",
+                "[::ffff:cb00:7105]:80|203.0.113.5",
+                "::ffff:203.0.113.5:41000|203.0.113.5",
+                "unknown, 203.0.113.5,,127.0.0.9:80 ,|203.0.113.5",
+                "192.0.2.1 & 203.0.113.5:1 & 127.0.0.9|203.0.113.5"
+            })
+    void theClientIsReadFromTheUsualFormsOfForwardedFor(String lines, String client) throws Exception {
+        start(new AllowSpec(List.of(client)));
+
+        assertThat(status(
+                        ("X-Real-IP: 6.6.6.6&X-Forwarded-For: " + lines.replace("&", "&X-Forwarded-For:")).split("&")))
+                .isEqualTo(200);
+        assertThat(seen.all("X-Real-IP")).containsExactly(client);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "unknown",
+                "",
+                ",",
+                "_hidden",
+                "localhost",
+                "127.0.0.9, unknown",
+                "unknown, 127.0.0.9",
+                "127.0.0.9 6.6.6.6",
+                "127.0.0.9:x",
+                "127.0.0.9:",
+                "127.0.0.9:99999",
+                "127.1",
+                "127.0.0.09",
+                "127.0.0.256",
+                "[::1",
+                "[::1]x",
+                "::1% 6.6.6.6",
+                "[]",
+                "\"",
+                ":"
+            })
+    void anEntryThatCannotBeReadGainsNoTrust(String value) throws Exception {
+        start(new AllowSpec(List.of("127.0.0.0/8", "::1")));
+
+        assertThat(status("X-Forwarded-For: " + value)).isEqualTo(403);
+        assertThat(status()).as("the proxy's own request").isEqualTo(200);
+    }
+
+    @Test
+    void aTrustedProxyMayNameTheClientInOtherHeaders() throws Exception {
+        start();
+
+        status("X-Real-IP: 203.0.113.5", "CF-Connecting-IP: 203.0.113.5", "CF_Connecting_IP: 6.6.6.6");
+
+        assertThat(seen.all("X-Real-IP")).containsExactly("203.0.113.5");
+        assertThat(seen.all("CF-Connecting-IP")).containsExactly("203.0.113.5");
+        assertThat(seen.all("CF_Connecting_IP")).isEmpty();
+    }
+
+    @Test
+    void aStrangerCannotEscapeARateByNamingAnotherAddress() throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address()).filters(new RateLimitSpec(1, HOUR, 1, "CF-Connecting-IP")));
+
+        assertThat(status("CF-Connecting-IP: 192.0.2.1")).isEqualTo(200);
+        assertThat(status("CF-Connecting-IP: 192.0.2.2")).isEqualTo(429);
     }
 }

@@ -13,11 +13,14 @@ import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ReceivedBody;
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -310,6 +313,74 @@ class VersionPairsTest {
 
         client.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 0");
         assertThat(client.response().trailers()).hasSize(pair.client ? 1 : 0);
+    }
+
+    @Test
+    void aHeaderThatAFilterSetsOrRemovesArrivesInNoSpellingAndInNoTrailer() throws Exception {
+        BlockingQueue<List<String>> trailers = new LinkedBlockingQueue<>();
+        HttpEndpoint endpoint = endpoint(exchange -> {
+            exchange.body().readAllBytes();
+            trailers.add(exchange.body().trailers());
+            exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nx-debug: 1\r\nx_debug: 2\r\n\r\n");
+        });
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .filters(new HeadersSpec(
+                        new HeaderEditSpec(Map.of("X_Role", "guest"), Map.of(), List.of("X-Auth-User")),
+                        new HeaderEditSpec(Map.of(), Map.of(), List.of("X-Debug")))));
+        List<String> forged =
+                List.of("x-auth-user", "x_auth_user", "x.auth-user", "x-role", "true-client-ip", "cf_connecting_ip");
+        String lines = String.join(": root\r\n", forged) + ": root\r\nx_own: 1\r\n";
+
+        RawClient client = proxy.client();
+        client.send(
+                "POST / HTTP/1.1\r\nHost: a.test\r\nTE: trailers\r\nTrailer: x_own\r\nTransfer-Encoding: chunked\r\n"
+                        + lines + "\r\n1\r\na\r\n0\r\ncontent_type: a/b\r\n" + lines + "\r\n");
+
+        MessageHead head = seen();
+        assertThat(forged).allSatisfy(name -> assertThat(head.all(name)).isEmpty());
+        assertThat(head.all("X_Role")).containsExactly("guest");
+        assertThat(head.all("x_own")).containsExactly("1");
+        assertThat(trailers.poll(10, TimeUnit.SECONDS)).containsExactly("x_own: 1");
+        assertThat(client.response().trailers()).containsExactly("x_debug: 2");
+    }
+
+    @Test
+    void theApplicationGetsTheClientInRealIp() throws Exception {
+        to(endpoint(exchange -> exchange.send(200, ""))).get("a.test", "/", "X-Real-IP: 6.6.6.6");
+
+        assertThat(seen().all("X-Real-IP")).containsExactly("127.0.0.1");
+    }
+
+    @Test
+    void placeholdersInHeaderValuesAreReplaced() throws Exception {
+        proxy.start(SpecBuilder.webTo(
+                        endpoint(exchange -> exchange.send(200, "")).address())
+                .filters(new HeadersSpec(
+                        new HeaderEditSpec(
+                                Map.of("X-Forwarded-Uri", "{host}{path}{query} \\{host}", "X-Real-IP", "{client}"),
+                                Map.of(),
+                                List.of()),
+                        new HeaderEditSpec(Map.of("Location", "{path}", "X-Query", "{query}"), Map.of(), List.of()))));
+        RawClient client = proxy.client();
+
+        assertThat(client.get("a.test:81", "//evil.test/%41?q={host}").head().all("Location"))
+                .containsExactly("/evil.test/%41");
+        MessageHead head = seen();
+        assertThat(head.all("X-Forwarded-Uri")).containsExactly("a.test/evil.test/%41?q={host} {host}");
+        assertThat(head.all("X-Real-IP")).containsExactly("127.0.0.1");
+        assertThat(client.get("a.test", "/").head().all("X-Query")).containsExactly("");
+    }
+
+    @Test
+    void placeholdersCannotMultiplyALongUrl() throws Exception {
+        proxy.start(SpecBuilder.webTo(
+                        endpoint(exchange -> exchange.send(200, "")).address())
+                .filters(new HeadersSpec(
+                        new HeaderEditSpec(Map.of("X-Url", "{path}".repeat(20)), Map.of(), List.of()),
+                        HeaderEditSpec.NONE)));
+
+        assertThat(proxy.client().get("a.test", "/" + "a".repeat(1000)).status())
+                .isEqualTo(414);
     }
 
     // ---- Speed

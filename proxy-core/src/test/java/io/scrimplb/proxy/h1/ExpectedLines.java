@@ -30,14 +30,21 @@ final class ExpectedLines {
             "http2-settings");
 
     /** The proxy writes these itself. */
-    private static final Set<String> ANEW_IN_REQUESTS =
-            Set.of("host", "content-length", "expect", "te", "x-forwarded-for", "x-request-id", "cdn-loop");
+    private static final Set<String> ANEW_IN_REQUESTS = Set.of(
+            "host", "content-length", "expect", "te", "x-forwarded-for", "x-real-ip", "x-request-id", "cdn-loop");
 
     private static final Set<String> CLIENT_MAY_NOT_DROP =
             Set.of("host", "content-length", "transfer-encoding", "x-request-id", "forwarded", "x-real-ip", "cdn-loop");
 
     private static final Set<String> IMITATED = Set.of(
             "content-length", "transfer-encoding", "x-request-id", "x-real-ip", "cdn-loop", "proxy-authorization");
+
+    private static final Set<String> CLIENT_ADDRESSES = Set.of(("cf-connecting-ip cf-connecting-ipv6 cf-pseudo-ipv4 "
+                    + "client-ip cloudfront-viewer-address do-connecting-ip fastly-client-ip fly-client-ip forwarded-for "
+                    + "proxy-client-ip true-client-ip wl-proxy-client-ip x-appengine-user-ip x-azure-clientip x-client-ip "
+                    + "x-cluster-client-ip x-envoy-external-address x-original-forwarded-for x-originating-ip "
+                    + "x-remote-addr x-remote-ip")
+            .split(" "));
 
     private static final String FORWARDED = "x-forwarded-";
 
@@ -80,6 +87,7 @@ final class ExpectedLines {
                 .map(value -> value + ", ")
                 .collect(Collectors.joining());
         anew.put("x-forwarded-for", List.of(before + H1UnderTest.CLIENT));
+        anew.put("x-real-ip", List.of(H1UnderTest.CLIENT));
         givenOr(anew, read, trusted, "x-forwarded-proto", "http");
         givenOr(anew, read, trusted, "x-forwarded-host", authority(read));
         givenOr(anew, read, trusted, "x-forwarded-port", H1UnderTest.LOCAL_PORT);
@@ -113,7 +121,8 @@ final class ExpectedLines {
         return read.fields().stream()
                 .filter(line -> {
                     String name = line.lowerName();
-                    boolean forwarding = isForwarded(name) || name.equals("forwarded") || name.equals("x-real-ip");
+                    boolean forwarding =
+                            isForwarded(name) || name.equals("forwarded") || CLIENT_ADDRESSES.contains(name);
                     return !HOP_BY_HOP.contains(name)
                             && !ANEW_IN_REQUESTS.contains(name)
                             && !named.contains(name)
@@ -146,8 +155,10 @@ final class ExpectedLines {
         return read.trailers().stream()
                 .filter(line -> {
                     String name = line.lowerName();
-                    return !NEVER_IN_TRAILERS.contains(name)
-                            && !name.startsWith("if-")
+                    String hyphened = name.replaceAll("[^0-9a-z]", "-");
+                    return !NEVER_IN_TRAILERS.contains(hyphened)
+                            && !CLIENT_ADDRESSES.contains(name)
+                            && !hyphened.startsWith("if-")
                             && !isForwarded(name)
                             && !isLookAlike(name);
                 })
@@ -177,7 +188,8 @@ final class ExpectedLines {
             String value = line.value().toLowerCase(Locale.ROOT);
             named.addAll(Arrays.asList(value.split("[^!#$%&'*+.^_`|~0-9a-z-]+")));
         }
-        named.removeIf(name -> CLIENT_MAY_NOT_DROP.contains(name) || isForwarded(name));
+        named.removeIf(
+                name -> CLIENT_MAY_NOT_DROP.contains(name) || CLIENT_ADDRESSES.contains(name) || isForwarded(name));
         return named;
     }
 
@@ -188,7 +200,9 @@ final class ExpectedLines {
     /** Whether an application could mistake the name for a forwarding or framing field. */
     private static boolean isLookAlike(String name) {
         String hyphened = name.replaceAll("[^0-9a-z]", "-");
-        return !hyphened.equals(name) && !isForwarded(name) && (isForwarded(hyphened) || IMITATED.contains(hyphened));
+        return !hyphened.equals(name)
+                && !isForwarded(name)
+                && (isForwarded(hyphened) || IMITATED.contains(hyphened) || CLIENT_ADDRESSES.contains(hyphened));
     }
 
     /** All lines except those with these names, in order. */

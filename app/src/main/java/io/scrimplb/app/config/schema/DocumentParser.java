@@ -6,10 +6,12 @@ import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.dataformat.yaml.YAMLFactory;
 import com.fasterxml.jackson.dataformat.yaml.YAMLParser;
 import io.scrimplb.seed.JsonErrorText;
+import io.scrimplb.seed.JsonLimits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -44,11 +46,26 @@ public final class DocumentParser {
 
     private final String name;
     private final ProblemList problems;
+    private final StreamReadConstraints limits;
 
-    /** @param name name of the file, for messages */
+    /**
+     * For a document that others may have written, within {@link JsonLimits#SETTINGS_TOKENS}.
+     *
+     * @param name name of the file, for messages
+     */
     public DocumentParser(String name, ProblemList problems) {
+        this(name, problems, JsonLimits.tokens(JsonLimits.SETTINGS_TOKENS).build());
+    }
+
+    private DocumentParser(String name, ProblemList problems, StreamReadConstraints limits) {
         this.name = name;
         this.problems = problems;
+        this.limits = limits;
+    }
+
+    /** For the configuration of this process itself, which may be of any size. */
+    public static DocumentParser unlimited(String name, ProblemList problems) {
+        return new DocumentParser(name, problems, StreamReadConstraints.defaults());
     }
 
     /** Whether the name ends in {@code .yaml} or {@code .yml}. All other files are JSON. */
@@ -64,6 +81,7 @@ public final class DocumentParser {
                 : new JsonFactoryBuilder()
                         .enable(JsonReadFeature.ALLOW_JAVA_COMMENTS)
                         .build();
+        factory.setStreamReadConstraints(limits);
         try (JsonParser parser = factory.createParser(text)) {
             JsonToken first = parser.nextToken();
             if (first == null) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.config.schema;
 
 import io.scrimplb.app.config.schema.ValueType.ScalarType;
+import io.scrimplb.proxy.spec.PathPrefix;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.file.InvalidPathException;
@@ -119,6 +120,19 @@ public final class ScalarTypes {
         if (text.length() > MAX_TEXT_CHARACTERS
                 || text.chars().anyMatch(c -> c <= ' ' || c == 0x7f || c == '?' || c == '#')) {
             throw new BadValueException(QuotedText.quote(text) + " is not a valid path: remove spaces, ? and #");
+        }
+        return text;
+    });
+
+    /** A prefix that is compared with the paths of requests. */
+    public static final ScalarType<String> PATH_PREFIX = new ScalarType<>("path", text -> {
+        boolean pattern = text.length() <= MAX_TEXT_CHARACTERS && PathPrefix.isPattern(text);
+        String fault = PathPrefix.fault(pattern ? text : URL_PATH.parse(text));
+        if (fault == null && text.chars().anyMatch(c -> c > '~')) {
+            fault = "is not ASCII, so it would never match; write the part of the path before that segment";
+        }
+        if (fault != null) {
+            throw new BadValueException(QuotedText.quote(text) + " " + QuotedText.printable(fault));
         }
         return text;
     });

@@ -234,8 +234,8 @@ public final class SchemaReader {
             }
             ConfigNode value = entry.getValue().value();
             boolean isNull = value instanceof Scalar scalar && scalar.kind() == Kind.NULL;
-            if (isNull && key.secret()) {
-                // A template may have left it blank. Starting without the secret would open the cluster to anybody.
+            if (isNull && key.protects()) {
+                // A template may have left it blank. Going on without it would let anybody in.
                 problems.add(value.origin(), writtenPath, ScalarTypes.EMPTY);
             } else if (!isNull) {
                 found = Optional.of(value);

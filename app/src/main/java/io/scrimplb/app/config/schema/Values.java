@@ -9,10 +9,13 @@ import java.util.function.Predicate;
 
 /** The converted values of one object. An invalid value is missing here and reported as a problem. */
 public final class Values {
+    /** Most objects have few keys, and a list may have thousands of objects. */
+    private static final int FEW = 2;
+
     private final String path;
     private final ValueOrigin origin;
-    private final IdentityHashMap<Key<?>, Object> values = new IdentityHashMap<>();
-    private final IdentityHashMap<Key<?>, ConfigNode> written = new IdentityHashMap<>();
+    private final IdentityHashMap<Key<?>, Object> values = new IdentityHashMap<>(FEW);
+    private final IdentityHashMap<Key<?>, ConfigNode> written = new IdentityHashMap<>(FEW);
 
     Values(String path, ValueOrigin origin) {
         this.path = path;

@@ -60,6 +60,7 @@ paths:
     put:
       summary: Create or replace a document
       parameters:
+        - {$ref: "#/components/parameters/RemoveFilters"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
@@ -77,6 +78,7 @@ paths:
     patch:
       summary: Change some fields of a document (JSON merge patch, RFC 7396). Null removes a field
       parameters:
+        - {$ref: "#/components/parameters/RemoveFilters"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
@@ -284,6 +286,11 @@ components:
       description: Why, for the history
       schema: {type: string}
       example: more load than expected
+    RemoveFilters:
+      name: remove-filters
+      in: query
+      description: Filters that the document may lose, such as allow,headers
+      schema: {type: string}
     DryRun:
       name: dry-run
       in: query

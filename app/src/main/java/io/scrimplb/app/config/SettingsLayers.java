@@ -1,0 +1,57 @@
+package io.scrimplb.app.config;
+
+import io.scrimplb.app.config.schema.ConfigNode;
+import io.scrimplb.app.config.schema.ConfigNode.Mapping;
+import io.scrimplb.app.config.schema.ConfigNode.Scalar;
+import io.scrimplb.app.config.schema.ConfigNode.Sequence;
+import io.scrimplb.app.config.schema.ValueOrigin;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** Lays one source of an application's settings over another. Protection goes only if somebody removes it by name. */
+final class SettingsLayers {
+    private SettingsLayers() {}
+
+    /** The keys of both layers. Filters add up; for any other key, the upper layer counts. A null sets nothing. */
+    static Mapping merge(Mapping upper, Mapping lower) {
+        Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(lower.entries());
+        upper.entries().forEach((name, entry) -> all.merge(name, entry, (below, above) -> merge(name, above, below)));
+        return new Mapping(lower.origin(), all);
+    }
+
+    /** The same for one key. */
+    static ConfigNode.Entry merge(String name, ConfigNode.Entry upper, ConfigNode.Entry lower) {
+        if (name.equals(SettingsSchema.FILTERS.name())
+                && lower.value() instanceof Sequence first
+                && upper.value() instanceof Sequence second) {
+            List<ConfigNode> all = new ArrayList<>(first.elements());
+            all.addAll(second.elements());
+            return new ConfigNode.Entry(upper.keyOrigin(), new Sequence(second.origin(), all));
+        }
+        return upper.value() instanceof Scalar scalar && scalar.kind() == ConfigNode.Kind.NULL ? lower : upper;
+    }
+
+    /** An application that takes the place of another with the same name, and keeps only its protection. */
+    static Mapping replace(Mapping upper, Mapping lower) {
+        Map<String, ConfigNode.Entry> kept = new LinkedHashMap<>(lower.entries());
+        kept.keySet().retainAll(SettingsSchema.PROTECTIVE);
+        return merge(upper, new Mapping(upper.origin(), kept));
+    }
+
+    /** The settings without the filters of these names. */
+    static Mapping withoutFilters(Mapping settings, List<String> names) {
+        Optional<Sequence> filters = settings.find(SettingsSchema.FILTERS, Sequence.class);
+        if (names.isEmpty() || filters.isEmpty()) {
+            return settings;
+        }
+        List<ConfigNode> kept = new ArrayList<>(filters.get().elements());
+        names.forEach(name -> kept.replaceAll(entry -> entry instanceof Mapping filter ? filter.without(name) : entry));
+        ValueOrigin origin = filters.get().origin();
+        Map<String, ConfigNode.Entry> all = new LinkedHashMap<>(settings.entries());
+        all.put(SettingsSchema.FILTERS.name(), new ConfigNode.Entry(origin, new Sequence(origin, kept)));
+        return new Mapping(settings.origin(), all);
+    }
+}

@@ -1,0 +1,133 @@
+package io.scrimplb.proxy.filter;
+
+import io.scrimplb.proxy.http.RequestHead;
+import java.net.InetAddress;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A text with the placeholders {@code {client}}, {@code {host}}, {@code {path}} and {@code {query}}. A backslash makes a following dollar
+ * sign, percent sign or opening brace plain text. Immutable.
+ */
+public final class ValueTemplate {
+    static final String CLIENT = "{client}";
+    private static final String HOST = "{host}";
+    private static final String PATH = "{path}";
+    private static final String QUERY = "{query}";
+    private static final List<String> PLACEHOLDERS = List.of(CLIENT, HOST, PATH, QUERY);
+
+    /** Escapes, and whatever looks like a variable. JSON, percent-encoding and most passwords do not. */
+    private static final Pattern SPECIAL = Pattern.compile(String.join(
+            "|",
+            "\\\\[$%{]",
+            // nginx
+            "(?<![A-Za-z0-9])\\$[A-Za-z_]\\w*",
+            "\\$(?:[a-z]+_[a-z_]+|host|uri|args|scheme)\\b",
+            "\\$\\{[a-z_]+}",
+            // Ours, Caddy, and templates of Go
+            "(?<!\\$)\\{(?:[A-Za-z_]+|(?:[a-z_]+\\.|[$>?])[^{}\\s\"]+)}",
+            "\\{\\{[^{}]*}}",
+            // HAProxy, Apache and Envoy
+            "%\\[[^]]*]",
+            "%\\{[^}]*}",
+            "%(?:[cfs][ip]|ID|H[MPQU]|Ts)\\b",
+            "%(?![A-F]{2}[A-Z]*%)[A-Z_]{3,}(?:\\([^)]*\\))?%"));
+
+    /** Has the placeholders between the literal parts: one at each odd index. */
+    private final List<String> parts;
+
+    private ValueTemplate(List<String> parts) {
+        this.parts = List.copyOf(parts);
+    }
+
+    /** @throws IllegalArgumentException if the text has a variable of another proxy; the message says what to write */
+    public static ValueTemplate parse(String text) {
+        List<String> parts = new ArrayList<>();
+        StringBuilder literal = new StringBuilder();
+        Matcher special = SPECIAL.matcher(text);
+        while (special.find()) {
+            String found = special.group();
+            special.appendReplacement(literal, "");
+            if (found.charAt(0) == '\\') {
+                literal.append(found.charAt(1));
+            } else if (PLACEHOLDERS.contains(found)) {
+                parts.add(literal.toString());
+                parts.add(found.intern());
+                literal.setLength(0);
+            } else {
+                throw new IllegalArgumentException(found + " is not a placeholder here; "
+                        + advice(found.toLowerCase(Locale.ROOT)) + " (for plain text, put a backslash before it)");
+            }
+        }
+        parts.add(special.appendTail(literal).toString());
+        return new ValueTemplate(parts);
+    }
+
+    private static String advice(String variable) {
+        if (variable.matches("(?!.*([._]port\\W*$|user|ssl|tls)).*(remote|client|src|%ci|forwarded_for|real_ip).*")) {
+            return "write " + CLIENT;
+        }
+        if (variable.matches(".*(host|server_name|authority).*")) {
+            return "write " + HOST;
+        }
+        if (variable.matches(".*(query|args).*")) {
+            return "write " + QUERY;
+        }
+        if (variable.matches(".*(path|\\$uri).*")) {
+            return "write " + PATH;
+        }
+        if (variable.matches(".*ur[il]\\b.*")) {
+            return "write " + PATH + QUERY;
+        }
+        return variable.contains("scheme")
+                ? "applications get the scheme in X-Forwarded-Proto"
+                : "there are " + String.join(", ", PLACEHOLDERS);
+    }
+
+    /** The text if it has no placeholder, else null. */
+    @Nullable
+    String constant() {
+        return parts.size() == 1 ? parts.get(0) : null;
+    }
+
+    /** The text for a request; null if it is longer than {@code maxChars}. */
+    @Nullable
+    String expand(RequestHead head, InetAddress client, int maxChars) {
+        StringBuilder text = new StringBuilder();
+        for (int i = 0; i < parts.size(); i++) {
+            String part = i % 2 == 0 ? parts.get(i) : value(parts.get(i), head, client);
+            if (text.length() + part.length() > maxChars) {
+                return null;
+            }
+            text.append(part);
+        }
+        return text.toString().strip();
+    }
+
+    private static String value(String placeholder, RequestHead head, InetAddress client) {
+        return switch (placeholder) {
+            case CLIENT -> client.getHostAddress().split("%", 2)[0];
+            case HOST -> text(head, head.hostStart, head.hostEnd);
+            case PATH -> path(head);
+            default -> text(head, head.pathEnd, head.targetEnd);
+        };
+    }
+
+    /** Begins with one slash. Browsers take what follows two for another host. */
+    private static String path(RequestHead head) {
+        int start = head.pathStart;
+        while (start < head.pathEnd && (head.bytes[start] == '/' || head.bytes[start] == '\\')) {
+            start++;
+        }
+        return "/" + text(head, start, head.pathEnd);
+    }
+
+    private static String text(RequestHead head, int start, int end) {
+        return new String(head.bytes, start, end - start, StandardCharsets.ISO_8859_1);
+    }
+}
