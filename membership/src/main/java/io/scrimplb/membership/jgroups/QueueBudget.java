@@ -13,6 +13,9 @@ final class QueueBudget {
     /** Heap that a message takes in addition to its bytes. */
     private static final int MESSAGE_OVERHEAD_BYTES = 256;
 
+    /** On a small heap, the total is this part of it. */
+    private static final int HEAP_PART = 24;
+
     private final long senderBytes;
     private final long totalBytes;
     private final AtomicLong total = new AtomicLong();
@@ -24,7 +27,9 @@ final class QueueBudget {
      */
     private QueueBudget(int messageBytes, int senders) {
         this.senderBytes = 2L * (messageBytes + MESSAGE_OVERHEAD_BYTES);
-        this.totalBytes = senders * senderBytes;
+        this.totalBytes = Math.max(
+                senderBytes,
+                Math.min(senders * senderBytes, Runtime.getRuntime().maxMemory() / HEAP_PART));
     }
 
     /** For members with the cluster secret: 2 MiB each, 8 MiB in total. */

@@ -15,14 +15,16 @@ import java.util.function.LongSupplier;
  * sender arrives. So if nothing has moved for a while, one more message is accepted even without room.
  */
 final class ReceiveBudget {
+
+    /** For all senders, bytes: 32 MiB, or a twelfth of a small heap. */
+    static final long TOTAL_BYTES = Math.min(32L << 20, Runtime.getRuntime().maxMemory() / 12);
+
     /** For one sender, bytes. */
-    static final long SENDER_BYTES = 4L * 1024 * 1024;
-    /** For all senders, bytes. */
-    static final long TOTAL_BYTES = 32L * 1024 * 1024;
+    static final long SENDER_BYTES = Math.min(4L << 20, TOTAL_BYTES / 2);
     /** For one sender with a join token, bytes. Two of the largest frames. */
     static final long TOKEN_SENDER_BYTES = 2L * FrameCodec.MAX_MESSAGE_BYTES;
     /** For all senders with join tokens, bytes. Leaves room for the others. */
-    static final long TOKENS_BYTES = 8L * 1024 * 1024;
+    static final long TOKENS_BYTES = TOTAL_BYTES / 4;
     /** Heap that a message takes in addition to its bytes. */
     static final int MESSAGE_OVERHEAD_BYTES = 256;
 

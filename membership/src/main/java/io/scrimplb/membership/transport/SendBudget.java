@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import io.netty.util.internal.PlatformDependent;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -8,8 +9,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * and there may be hundreds. Above the limit, a connection accepts a message only if it holds nothing. Thread-safe.
  */
 final class SendBudget {
-    /** For all connections, bytes. */
-    static final long TOTAL_BYTES = 32L * 1024 * 1024;
+    /** For all connections, bytes: 32 MiB, or an eighth of the direct memory if that is less. */
+    static final long TOTAL_BYTES = Math.min(32L << 20, PlatformDependent.maxDirectMemory() / 8);
 
     private final AtomicLong total = new AtomicLong();
 

@@ -481,7 +481,7 @@ public final class Exchange {
         ClientStream from = client();
         client = null;
         snapshot = null;
-        facts.upgrade = "";
+        facts.drop();
         endpointBytes = 0;
         charge();
         from.forget(this);

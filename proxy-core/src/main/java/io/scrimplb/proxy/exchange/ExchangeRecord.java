@@ -80,7 +80,7 @@ public final class ExchangeRecord {
     /** Bytes of heap for what is kept of the request's head until the end. */
     int keptBytes() {
         RequestFacts about = facts;
-        return request.capacity() + (about == null ? 0 : about.upgrade.length());
+        return request.capacity() + (about == null ? 0 : about.keptBytes());
     }
 
     void connecting(InetSocketAddress to) {

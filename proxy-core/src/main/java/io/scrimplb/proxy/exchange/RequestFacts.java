@@ -66,6 +66,18 @@ public final class RequestFacts {
         }
     }
 
+    /** Bytes of heap for the parts whose size a client can choose. */
+    int keptBytes() {
+        return upgrade.length() + requestEdits.bytes() + responseEdits.bytes();
+    }
+
+    /** Frees those parts when the exchange has ended. */
+    void drop() {
+        upgrade = "";
+        requestEdits.clear();
+        responseEdits.clear();
+    }
+
     /** Whether the client asks to switch to another protocol. Only HTTP/1.1 connections can do that. */
     public boolean upgrades() {
         return !upgrade.isEmpty();
