@@ -8,19 +8,22 @@ import subprocess
 from collections.abc import Callable
 from pathlib import Path
 
+import tools
 from failure import Failure
 
 _OPEN_FILES = 65_536
 _TELL_ME_OF_PARENTS_DEATH = 1  # PR_SET_PDEATHSIG
+_NEW_NETWORK = 0x4000_0000  # CLONE_NEWNET
 _libc = ctypes.CDLL(None, use_errno=True)
 
 
-def _prepare(cpu: int):
-    """In the child, before the program: one CPU, as many files as allowed, and no life without us."""
+def _prepare(cpu: int | None):
+    """In the child, before the program: one CPU (None for all), as many files as allowed, and no life without us."""
 
     def prepare() -> None:
         _libc.prctl(_TELL_ME_OF_PARENTS_DEATH, signal.SIGTERM)
-        os.sched_setaffinity(0, {cpu})
+        if cpu is not None:
+            os.sched_setaffinity(0, {cpu})
         hard = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
         files = _OPEN_FILES if hard == resource.RLIM_INFINITY else min(hard, _OPEN_FILES)
         resource.setrlimit(resource.RLIMIT_NOFILE, (files, hard))
@@ -28,10 +31,20 @@ def _prepare(cpu: int):
     return prepare
 
 
+def enter_own_network() -> bool:
+    """Gives this process and its later children a network namespace with loopback. False if that is not permitted."""
+    if _libc.unshare(_NEW_NETWORK) != 0:
+        return False
+    subprocess.run([tools.path_of("ip"), "link", "set", "lo", "up"], check=True)
+    return True
+
+
 class Process:
     """A server in a session of its own, which is how it is counted and how it is ended."""
 
-    def __init__(self, command: list[str], cpu: int, log: Path, environment: dict[str, str] | None = None) -> None:
+    def __init__(
+        self, command: list[str], cpu: int | None, log: Path, environment: dict[str, str] | None = None
+    ) -> None:
         self.log = log
         with open(log, "ab") as output:
             self._process = subprocess.Popen(
@@ -67,7 +80,11 @@ class Process:
 
 
 def run(
-    command: list[str], cpu: int, seconds: float, midway: Callable[[], None] | None = None, midway_seconds: float = 0
+    command: list[str],
+    cpu: int | None,
+    seconds: float,
+    midway: Callable[[], None] | None = None,
+    midway_seconds: float = 0,
 ) -> tuple[str, int]:
     """Runs a program to its end, which has to come within the time; its output and its session.
 
