@@ -47,6 +47,7 @@ final class ProxyArchitectureTest {
                 .onlyDependOnClassesThat(resideInAnyPackage(
                         ROOT + "..",
                         "java..",
+                        "jdk.net",
                         "javax.net.ssl..",
                         "javax.crypto..",
                         "javax.security.auth.x500..",

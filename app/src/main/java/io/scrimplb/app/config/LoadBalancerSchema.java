@@ -86,6 +86,11 @@ final class LoadBalancerSchema {
             "plain-ports",
             new ListType<>("ports", NetworkTypes.PORT),
             "Listen ports that stay plain HTTP even if there are certificates.");
+    static final Key<Boolean> HTTP2 = Key.of(
+                    "http2",
+                    ScalarTypes.BOOLEAN,
+                    "Whether clients may use HTTP/2. With false they use HTTP/1.1, and gRPC does not work.")
+            .defaultsTo("true");
 
     static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
                     "allowed-listen-ports",
@@ -249,6 +254,7 @@ final class LoadBalancerSchema {
                 STATE_DIR,
                 HTTPS_REDIRECT_PORT,
                 PLAIN_PORTS,
+                HTTP2,
                 ALLOWED_LISTEN_PORTS,
                 ALLOWED_DOMAINS));
         keys.addAll(SettingsSchema.DEFAULTS);
@@ -351,7 +357,8 @@ final class LoadBalancerSchema {
                 values.find(ACME).map(AcmeSchema::toConfig),
                 values.find(STATE_DIR),
                 values.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),
-                values.need(PLAIN_PORTS));
+                values.need(PLAIN_PORTS),
+                values.need(HTTP2));
     }
 
     static StaticBackendConfig staticBackend(Values values) {

@@ -12,13 +12,15 @@ import java.util.Optional;
  * @param stateDirectory where ordered certificates are stored; empty for the default
  * @param redirect port that redirects to https
  * @param plainPorts listen ports with plain HTTP even if there are certificates
+ * @param http2 whether clients may use HTTP/2, with TLS or without
  */
 public record TlsConfig(
         List<Certificate> certificates,
         Optional<AcmeConfig> acme,
         Optional<Path> stateDirectory,
         Redirect redirect,
-        List<Integer> plainPorts) {
+        List<Integer> plainPorts,
+        boolean http2) {
     public TlsConfig {
         certificates = List.copyOf(certificates);
         plainPorts = List.copyOf(plainPorts);
@@ -31,7 +33,7 @@ public record TlsConfig(
 
     /** A copy with the ACME settings and the state directory of another configuration. */
     public TlsConfig withAcmeOf(TlsConfig other) {
-        return new TlsConfig(certificates, other.acme, other.stateDirectory, redirect, plainPorts);
+        return new TlsConfig(certificates, other.acme, other.stateDirectory, redirect, plainPorts, http2);
     }
 
     /**

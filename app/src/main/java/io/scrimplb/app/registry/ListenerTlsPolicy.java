@@ -11,13 +11,16 @@ import java.util.Set;
  * @param redirectPort port that redirects clients to https while {@code on}; empty for none
  * @param httpsPort target of the redirect; also the port of applications that asked for the redirect port, and the
  *     default port of applications that speak TLS themselves
+ * @param http2 whether clients may use HTTP/2
  */
-public record ListenerTlsPolicy(boolean on, Set<Integer> plainPorts, OptionalInt redirectPort, int httpsPort) {
+public record ListenerTlsPolicy(
+        boolean on, Set<Integer> plainPorts, OptionalInt redirectPort, int httpsPort, boolean http2) {
     /** Default port of https URLs (RFC 9110, 4.2.2). */
     public static final int HTTPS_PORT = 443;
 
     /** Without certificates: clear text on every port but 443. */
-    public static final ListenerTlsPolicy OFF = new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), HTTPS_PORT);
+    public static final ListenerTlsPolicy OFF =
+            new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), HTTPS_PORT, true);
 
     public ListenerTlsPolicy {
         plainPorts = Set.copyOf(plainPorts);

@@ -124,7 +124,11 @@ final class SpecDerivation {
                 List.copyOf(listeners.values()),
                 routes,
                 upstreams,
-                new TlsSpec(certificates, assignment.passthroughs(), material.challenges()),
+                new TlsSpec(
+                        certificates,
+                        assignment.passthroughs(),
+                        material.challenges(),
+                        policy.claims().tls().http2()),
                 forwarding.limits(),
                 forwarding.timeouts(),
                 forwarding.trustedProxies());

@@ -65,7 +65,8 @@ final class ConfigMapper {
                     case DEFAULT -> OptionalInt.of(listen.port());
                     case PORT -> OptionalInt.of(tls.redirect().port());
                 },
-                listen.httpsPort());
+                listen.httpsPort(),
+                tls.http2());
     }
 
     /** Certificate files, in order of priority. */

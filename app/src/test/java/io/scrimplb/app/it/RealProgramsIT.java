@@ -35,6 +35,7 @@ class RealProgramsIT {
     Path directory;
 
     private final int port = Ports.listen();
+    private boolean http2 = true;
 
     /** The conformance tests of WebDAV: 104 tests, all passed by the same server without the product. */
     @Test
@@ -77,6 +78,17 @@ class RealProgramsIT {
         git("clone", "--quiet", "--branch", "main", url, "clone");
 
         assertThat(Files.readAllBytes(directory.resolve("clone/content"))).isEqualTo(content);
+    }
+
+    @Test
+    void curlGetsHttp1IfHttp2IsOff() throws Exception {
+        http2 = false;
+        byTls("registry", new RealServers(rig, directory).dockerRegistry(), "/v2/");
+
+        Scrimp curl =
+                run("curl", "curl", "--http2", "--include", "--cacert", "ca.crt", "https://localhost:" + port + "/v2/");
+
+        assertThat(curl.stdout().get(0)).startsWith("HTTP/1.1 200");
     }
 
     /** The registry sends clients to URLs that it makes from the forwarded host and protocol. */
@@ -157,6 +169,7 @@ class RealProgramsIT {
         Site site = new Site(rig, directory);
         site.balancer(config -> config.putObject("load-balancer-config")
                 .put("https-redirect-port", "off")
+                .put("http2", http2)
                 .put("tls-chain-location", chain.toString())
                 .put("tls-key-location", key.toString()));
         site.embeddedBackend(name, server, "localhost", port);

@@ -262,7 +262,7 @@ class RegistryQuotaTest {
                 List.of(),
                 443,
                 ApplicationDefaults.BUILT_IN,
-                new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443))));
+                new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true))));
         cluster.registry.material(new CertificateRegistry(Clock.systemUTC()).material());
         return cluster;
     }

@@ -40,7 +40,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class RegistryTlsTest {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
-    private static final ListenerTlsPolicy ON = new ListenerTlsPolicy(true, Set.of(8081), OptionalInt.of(80), 443);
+    private static final ListenerTlsPolicy ON =
+            new ListenerTlsPolicy(true, Set.of(8081), OptionalInt.of(80), 443, true);
 
     private final TestCluster cluster = new TestCluster();
     private final CertificateRegistry board = new CertificateRegistry(Clock.systemUTC());

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.exchange;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.netty.handler.codec.http2.Http2Error;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
@@ -39,6 +40,16 @@ public interface ClientStream {
      */
     default void bind(BoundConnections.Connection connection) {
         connection.close();
+    }
+
+    /** Whether the client should get an endpoint's RST_STREAM as it is, by {@link #reset}. */
+    default boolean takesReset() {
+        return false;
+    }
+
+    /** Breaks the response off, with an error code if the protocol has them. The exchange has ended. */
+    default void reset(Http2Error code) {
+        cut(false);
     }
 
     /** Sends an interim response (1xx) other than 101. Only called for clients that understand them. */

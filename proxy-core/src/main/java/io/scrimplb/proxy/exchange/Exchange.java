@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.handler.codec.http2.Http2Error;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.LocalReply;
@@ -438,6 +439,30 @@ public final class Exchange {
         } else {
             search.lost(connection);
         }
+    }
+
+    /** The endpoint has reset its HTTP/2 stream before the end of the response. */
+    public void endpointReset(EndpointStream stream, Http2Error code) {
+        ClientStream to = client();
+        if (!to.takesReset() || (stream.untouched() && request.mayResend(true))) {
+            endpointLost(stream);
+            return;
+        }
+        endpoint = null;
+        if (code == Http2Error.CANCEL) {
+            // A gRPC server does this at the deadline that the client has set.
+            search.attempt().end(Outcome.ABANDONED);
+        } else if (!progress.responseStarted()) {
+            accounting.failed(ErrorCause.UPSTREAM_RESET);
+        }
+        end(progress.responseStarted() ? ErrorCause.RESPONSE_CUT : ErrorCause.UPSTREAM_RESET);
+        to.reset(code);
+    }
+
+    /** The response ends with a gRPC status that blames the server. Call it between its head and its end. */
+    public void callFailed() {
+        search.attempt().failedAfterHead(client().peer().inet());
+        accounting.failed(ErrorCause.GRPC_ERROR);
     }
 
     // ---- The end

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ExchangeRecord {
     private static final int ALL = 100;
+    private static final int SERVER_ERROR = 500;
 
     private final ExchangeResources resources;
     private @Nullable ClientStream client;
@@ -44,6 +45,7 @@ public final class ExchangeRecord {
     private long bytesInBefore;
     private long bytesOutBefore;
     private int status;
+    private @Nullable ErrorCause failure;
     private boolean open;
 
     ExchangeRecord(ExchangeResources resources) {
@@ -63,6 +65,7 @@ public final class ExchangeRecord {
         bytesInBefore = from.bytesInBeforeHead();
         bytesOutBefore = from.bytesOut();
         status = 0;
+        failure = null;
         open = true;
         boolean all = resources.context().accessLog().enabled();
         request.take(head, all);
@@ -115,18 +118,28 @@ public final class ExchangeRecord {
         firstByteNanos = resources.loop().now() - startNanos;
     }
 
+    /** The endpoint has failed, but no status says so. The request counts as 5xx; the log keeps the status that the client got. */
+    void failed(ErrorCause cause) {
+        failure = cause;
+    }
+
     /** Counts and logs the exchange. A second call does nothing. */
-    void end(@Nullable ErrorCause cause, int retries) {
+    void end(@Nullable ErrorCause ending, int retries) {
         ClientStream of = client;
         if (!open || of == null) {
             return;
         }
         open = false;
+        ErrorCause cause = ending == null ? failure : ending;
         int loop = resources.loop().index();
         long total = resources.loop().now() - startNanos;
         RequestCounters requests = counters;
         if (requests != null) {
-            requests.finished(loop, status, total, resources.loop().now());
+            requests.finished(
+                    loop,
+                    failure == null ? status : SERVER_ERROR,
+                    total,
+                    resources.loop().now());
         }
         if (cause != null) {
             Upstream to = upstream;

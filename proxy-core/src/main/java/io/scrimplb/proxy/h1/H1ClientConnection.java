@@ -228,7 +228,12 @@ public final class H1ClientConnection extends SweptHandler {
         if (!heads.read(in, h1, head, h1.context.snapshot().limits())) {
             LocalReply refusal = heads.refusal();
             // With TLS, only ALPN can choose HTTP/2 (RFC 9113, 3.2).
-            if (refusal != null && !encrypted && stream.bytesInBeforeHead() == 0 && HeadReader.isHttp2(head)) {
+            if (refusal != null
+                    && !encrypted
+                    && stream.bytesInBeforeHead() == 0
+                    && HeadReader.isHttp2(head)
+                    && (listener.forParents()
+                            || h1.context.snapshot().certificates().http2())) {
                 becomeHttp2();
             } else if (refusal != null) {
                 refuse(refusal, head.complete && head.prefersJson(), !head.methodIs("HEAD"));

@@ -19,7 +19,13 @@ final class AbuseGuard {
     static final int RESETS = 200;
 
     /** Further resets a second. An attack sends thousands. */
-    static final int RESETS_PER_SECOND = 10;
+    static final int RESETS_PER_SECOND = 100;
+
+    /**
+     * A client may cancel a stream of this age without charge, as it does at a deadline. The limit of open streams bounds the
+     * rate: 128 streams in 250 ms are 512 a second.
+     */
+    static final long PATIENT_NANOS = 250_000_000L;
 
     /** Useless frames at once: the floods of CVE-2019-9511 to 9518 and similar. */
     static final int USELESS_FRAMES = 1000;
@@ -37,14 +43,13 @@ final class AbuseGuard {
     static final int BYTES_A_FRAME = 128;
 
     /**
-     * Useless frames that an endpoint's response pays for. HAProxy answers each request that has data with a WINDOW_UPDATE of
-     * the connection, others also with one of the stream.
+     * Useless frames that each head and each part of a body pays for, however small it is. Peers answer with a WINDOW_UPDATE of
+     * the stream and of the connection. gRPC libraries add a PING to measure the round trip, browsers a priority.
      */
-    static final int FRAMES_A_RESPONSE = 2;
+    static final int FRAMES_A_PART = 4;
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
-    private boolean sent;
     private double resets = RESETS;
     private double frames = USELESS_FRAMES;
     private long resetsFilledNanos;
@@ -73,14 +78,6 @@ final class AbuseGuard {
                 // Requests are normal; resets have a budget of their own.
             }
             case Http2FrameTypes.SETTINGS -> useless(SETTINGS_COST, nowNanos);
-            case Http2FrameTypes.PING -> {
-                if (sent) {
-                    // gRPC libraries measure the round trip with a PING after each piece of data.
-                    sent = false;
-                } else {
-                    useless(1, nowNanos);
-                }
-            }
             default -> useless(1, nowNanos);
         }
     }
@@ -112,15 +109,13 @@ final class AbuseGuard {
         resets = Math.min(RESETS, resets + 1);
     }
 
-    /** An endpoint has sent a complete response. */
-    void answered() {
-        served();
-        frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_RESPONSE);
+    /** A head or a part of a body goes to the peer. Tiny windows make more frames of it, but not more parts. */
+    void forwarded() {
+        frames = Math.min(USELESS_FRAMES, frames + FRAMES_A_PART);
     }
 
     /** Data was sent, which the peer answers with WINDOW_UPDATE frames. */
     void sent(int bytes) {
-        sent = true;
         frames = Math.min(USELESS_FRAMES, frames + (double) bytes / BYTES_A_FRAME);
     }
 

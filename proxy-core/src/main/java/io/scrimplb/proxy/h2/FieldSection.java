@@ -71,6 +71,16 @@ final class FieldSection extends OpaqueHeaders {
         }
     }
 
+    /** Index of the first field with a name, which is in lower case; -1 if there is none. */
+    int indexOf(byte[] name) {
+        for (int i = 0; i < count; i++) {
+            if (Arrays.equals(bytes, nameStart[i], valueStart[i], name, 0, name.length)) {
+                return i;
+            }
+        }
+        return -1;
+    }
+
     /** Whether fields were dropped because a limit was reached. */
     boolean overflown() {
         return overflown;

@@ -185,8 +185,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
 
     @Override
     void resetByPeer(@Nullable H2ClientStream stream, long errorCode) throws Http2Exception {
-        if (stream == null || !stream.answeredEarly()) {
-            // A client that has its response may cancel the rest of its request, as gRPC clients do.
+        if (stream == null || !stream.mayBeCancelled()) {
             codec().guard().reset(h2().loop().now());
         }
         if (stream != null) {

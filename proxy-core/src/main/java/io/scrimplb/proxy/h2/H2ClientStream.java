@@ -34,6 +34,8 @@ final class H2ClientStream implements ClientStream, H2Stream {
     private @Nullable Exchange exchange;
     private @Nullable StreamTunnel tunnel;
     private byte @Nullable [] webSocketKey;
+    private long begunNanos;
+    private boolean grpc;
     private boolean reset;
     private boolean closed;
 
@@ -52,6 +54,8 @@ final class H2ClientStream implements ClientStream, H2Stream {
         ExchangeResources exchanges = connection.h2().exchanges();
         long now = connection.h2().loop().now();
         input.head(fields.length, endsStream);
+        begunNanos = now;
+        grpc = !endsStream && Grpc.isCall(fields);
         if (fields.overflown()) {
             replies.refuse(this, LocalReply.HEAD_TOO_LARGE, false, true);
             return;
@@ -203,7 +207,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
 
     @Override
     public void reply(LocalReply reply, RequestFacts facts, boolean mayPersist) {
-        replies.send(reply, facts.prefersJson, facts.requestId(), !facts.isHead);
+        replies.send(grpc ? Grpc.reply(reply) : reply, facts.prefersJson, facts.requestId(), !facts.isHead);
     }
 
     @Override
@@ -245,9 +249,9 @@ final class H2ClientStream implements ClientStream, H2Stream {
         }
     }
 
-    /** Whether the response was complete before the request was. */
-    boolean answeredEarly() {
-        return unwanted.begun();
+    /** Whether a reset by the client is no rapid reset, because it has waited for an answer, or for some time. */
+    boolean mayBeCancelled() {
+        return stream.isHeadersSent() || connection.h2().loop().now() - begunNanos >= AbuseGuard.PATIENT_NANOS;
     }
 
     private void endUnwanted() {
@@ -256,7 +260,14 @@ final class H2ClientStream implements ClientStream, H2Stream {
         }
     }
 
-    void reset(Http2Error code) {
+    /** Other clients than those of gRPC can do more with an error page. */
+    @Override
+    public boolean takesReset() {
+        return grpc || stream.isHeadersSent();
+    }
+
+    @Override
+    public void reset(Http2Error code) {
         reset = true;
         connection.codec().reset(stream, code);
     }

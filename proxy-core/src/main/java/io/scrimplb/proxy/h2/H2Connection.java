@@ -27,6 +27,8 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
     private @Nullable H2Codec codec;
     private @Nullable H2Streams<S> streams;
     private boolean dirty;
+    private long startedNanos;
+    private long roundTripNanos;
 
     /** What was charged for the HPACK table since the last audit of the memory. */
     private int chargedTableBytes;
@@ -63,6 +65,7 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
                 streamClosed();
             }
         });
+        startedNanos = h2.loop().now();
         codec = made;
         streams = all;
         h2.loop().enlist(this);
@@ -148,6 +151,7 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
 
         @Override
         public void onSettingsAckRead(ChannelHandlerContext context) {
+            roundTripNanos = h2.loop().now() - startedNanos;
             settingsAcknowledged();
         }
 
@@ -254,6 +258,11 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
     /** A stream waits for {@link H2Stream#resume}. */
     void blocked() {
         streams().blocked();
+    }
+
+    /** Time that the peer took to acknowledge our SETTINGS; 0 until it has. */
+    final long roundTripNanos() {
+        return roundTripNanos;
     }
 
     final H2Resources h2() {

@@ -15,6 +15,7 @@ import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.OutgoingRequest;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.TcpKeepAlive;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,11 +27,18 @@ import org.slf4j.LoggerFactory;
 /**
  * An HTTP/2 connection to an endpoint, shared by the exchanges of one event loop. The first exchange begins as soon as the
  * connection is made. Others wait for the endpoint's SETTINGS, which say how many streams it allows. The connection ends when
- * it was idle for too long, when the endpoint is removed or sends GOAWAY, or when the endpoint no longer answers.
+ * it was idle for too long, when the endpoint is removed or sends GOAWAY, or when TCP finds its other end gone.
+ * It sends no PING: gRPC servers close a connection that does, and a busy server answers late.
  */
 final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     /** Streams open at the same time, even if the endpoint allows more. Further exchanges get another connection. */
     static final int MAX_STREAMS = 100;
+
+    /**
+     * Resets after which the connection takes no new streams. A server would take the cancellations of all clients together for
+     * a rapid reset attack, and end the streams of others too. With those still open they stay below 200, which is Netty's limit.
+     */
+    private static final int MAX_RESETS = 100;
 
     /**
      * More than the windows of all streams together, so that stalled streams never block the others. Doubled, because a window
@@ -48,16 +56,21 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     private final Duration timeout;
     private final boolean secure;
     private final boolean single;
-    private final PingCheck pingCheck = new PingCheck();
     private final WaitingExchange.Queue waiting;
     private boolean settingsReceived;
     private boolean closing;
     private int lastServed = Integer.MAX_VALUE;
     private long beganNanos;
     private long usedNanos;
+    private int resets;
+
+    /** Whether nothing has come since a request was sent at {@link #askedNanos}. */
+    private boolean silent;
+
+    private long askedNanos;
 
     /**
-     * @param timeout for the endpoint's SETTINGS
+     * @param timeout for the endpoint's SETTINGS, and for any frame after a request before new exchanges avoid the connection
      * @param secure whether the connection uses TLS
      * @param single whether the connection is for one exchange only, because it begins with the address of that client
      * @param elsewhere takes waiting exchanges for which this connection has no stream
@@ -84,7 +97,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
 
     /** Whether another exchange can use the connection, now or once it is ready. */
     boolean hasRoom() {
-        if (closing) {
+        // A silent connection may be dead or only busy. Its streams go on, and new ones take another.
+        if (closing || (silent && h2().loop().now() - askedNanos > timeout.toNanos())) {
             return false;
         }
         // Before it is ready, assume the usual number of streams, so that further connections are made in time.
@@ -142,9 +156,11 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         }
         H2Codec of = codec();
         usedNanos = h2().loop().now();
-        if (of.connection().numActiveStreams() == 0) {
-            pingCheck.received(usedNanos);
+        if (!silent) {
+            silent = true;
+            askedNanos = usedNanos;
         }
+        of.guard().forwarded();
         int id = of.connection().local().incrementAndGetNextStreamId();
         EncodedFields head = h2().requestEncoder().head(request, secure);
         boolean ends =
@@ -169,7 +185,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
     @Override
     public void channelActive(ChannelHandlerContext context) throws Http2Exception {
         long now = h2().loop().tick();
-        pingCheck.received(now);
+        TcpKeepAlive.USUAL.enable(context.channel());
         beganNanos = now;
         usedNanos = now;
         H2Codec made = start(false);
@@ -197,7 +213,8 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
-        pingCheck.received(h2().loop().tick());
+        h2().loop().tick();
+        silent = false;
         ByteBuf in = (ByteBuf) message;
         try {
             if (isOpen()) {
@@ -281,6 +298,12 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         LingeringClose.reset(context().channel());
     }
 
+    /** Sends RST_STREAM. */
+    void reset(Http2Stream stream, Http2Error code) {
+        closing |= ++resets >= MAX_RESETS;
+        codec().reset(stream, code);
+    }
+
     EndpointState endpoint() {
         return endpoint.state();
     }
@@ -341,19 +364,6 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
                     endpoint.state().retired() || h2().exchanges().context().draining();
             if (closing || unwanted || nowNanos - usedNanos > ConnectionPools.MAX_IDLE_NANOS) {
                 end(Http2Error.NO_ERROR);
-            }
-            return;
-        }
-        switch (pingCheck.check(nowNanos)) {
-            case WAIT -> {}
-            case PING ->
-                of.encoder().writePing(context(), false, nowNanos, context().newPromise());
-            case CLOSE -> {
-                log.debug(
-                        "closing the connection to {}: no answer to a PING",
-                        context().channel().remoteAddress());
-                shut();
-                context().close();
             }
         }
     }

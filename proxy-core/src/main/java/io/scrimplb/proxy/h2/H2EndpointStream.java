@@ -30,6 +30,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     private boolean headSeen;
     private boolean anySeen;
     private boolean untouched;
+    private boolean callFailed;
     private boolean closed;
 
     H2EndpointStream(H2EndpointConnection connection, Exchange exchange, boolean reused) {
@@ -143,6 +144,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         if (current == null || in == null) {
             return;
         }
+        callFailed = endsStream && Grpc.isServerError(fields);
         if (headSeen) {
             trailer(current, in, fields, endsStream);
             return;
@@ -255,6 +257,9 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     /** Ends the exchange after the whole response was passed on. */
     private void finish(Exchange current, StreamInput in) {
+        if (callFailed) {
+            current.callFailed();
+        }
         byte[] rest = body.edited(in.trailers());
         if (body.awaitsEnd()) {
             ByteBuf chunk = body.end(rest, connection.context().alloc());
@@ -287,9 +292,16 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
 
     /** The endpoint has reset the stream. A response that is already complete still goes to a slow client. */
     void reset(long errorCode) {
-        if (!hasEnded()) {
-            lost(errorCode == Http2Error.REFUSED_STREAM.code());
+        Exchange current = exchange;
+        if (hasEnded() || current == null) {
+            return;
         }
+        exchange = null;
+        Http2Error code = Http2Error.valueOf(errorCode);
+        untouched = code == Http2Error.REFUSED_STREAM && !anySeen;
+        // The client must not take the response for complete, or repeat a request that has had an effect.
+        boolean untrue = code == Http2Error.NO_ERROR || (code == Http2Error.REFUSED_STREAM && anySeen);
+        current.endpointReset(this, code == null || untrue ? Http2Error.INTERNAL_ERROR : code);
     }
 
     /** There will be no response, or no more of it. */
@@ -318,7 +330,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
         }
         Http2Stream of = stream;
         if (hasEnded() && of != null && !of.isResetSent()) {
-            connection.codec().guard().answered();
+            connection.codec().guard().served();
         }
         if (exchange == null || !hasEnded()) {
             drop();
@@ -360,7 +372,7 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     private void reset(Http2Error code) {
         Http2Stream of = stream;
         if (of != null && !closed) {
-            connection.codec().reset(of, code);
+            connection.reset(of, code);
         }
     }
 

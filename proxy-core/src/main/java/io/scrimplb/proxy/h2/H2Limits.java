@@ -12,16 +12,16 @@ final class H2Limits {
     static final int THROTTLED_STREAMS = 6;
 
     /**
-     * What a client may send on a stream before the endpoint accepts any of it: enough for 40 Mbit/s at 50 ms. The window of a
-     * fast upload grows beyond it, see {@link WideningWindow}.
+     * What a client may send on a stream before the endpoint accepts any of it: about as much as nginx and HAProxy allow.
+     * No multiple of a frame, so that git seldom waits just before the end of a file of round size. See {@link ClientDistance}.
      */
-    static final int STREAM_WINDOW_BYTES = 256 * 1024;
+    static final int STREAM_WINDOW_BYTES = 67 * 1024;
 
     /**
-     * The same for all streams of a connection together. One stalled stream leaves half of it to the others. See {@link
+     * The same for all streams of a connection together. One stalled stream leaves most of it to the others. See {@link
      * H2Resources#hasSpareMemory}.
      */
-    static final int CONNECTION_WINDOW_BYTES = 2 * STREAM_WINDOW_BYTES;
+    static final int CONNECTION_WINDOW_BYTES = 512 * 1024;
 
     /** What a client may always send ahead, however little memory is left: as much as on an HTTP/1.1 connection. */
     static final int FAIR_BYTES = 64 * 1024;

@@ -23,6 +23,7 @@ final class StreamInput {
     private final Http2Stream stream;
     private final boolean client;
     private @Nullable WideningWindow window;
+    private @Nullable ClientDistance distance;
     private ByteBuf held = Unpooled.EMPTY_BUFFER;
 
     /** Bytes by which the connection's window is widened. */
@@ -73,9 +74,20 @@ final class StreamInput {
         if (present == null) {
             present = new WideningWindow(connection, stream, client);
             window = present;
+            distance = client ? new ClientDistance() : null;
         }
         boolean waits = connection.codec().receiving().unconsumedBytes(stream) > bytes + padding;
-        present.received(bytes, waits, expected == HeaderLines.NO_LENGTH ? Long.MAX_VALUE : expected - receivedBytes);
+        long rest = expected == HeaderLines.NO_LENGTH ? Long.MAX_VALUE : expected - receivedBytes;
+        if (distance != null) {
+            int open = connection.codec().receiving().windowSize(stream);
+            distance.received(
+                    bytes + padding,
+                    open,
+                    connection.roundTripNanos(),
+                    connection.h2().loop().now());
+        }
+        boolean near = distance != null && !distance.isFar();
+        present.received(bytes, waits || near, rest);
     }
 
     /** The trailer came, which ends the stream. Returns its fault, or null. */

@@ -56,6 +56,7 @@ final class StreamOutput {
             return;
         }
         ended = last;
+        connection.codec().guard().forwarded();
         bytesOut += fields.length() + FrameInput.HEADER_BYTES;
         ChannelHandlerContext ctx = connection.context();
         connection.codec().encoder().writeHeaders(ctx, stream.id(), fields, 0, last, ctx.newPromise());
@@ -71,6 +72,7 @@ final class StreamOutput {
         ended = last;
         bytesOut += size + FrameInput.HEADER_BYTES;
         H2Codec codec = connection.codec();
+        codec.guard().forwarded();
         // Other streams may have data that can be sent by now. It goes first and leaves less room.
         codec.sendPending();
         ByteBuf own = size > 0 && (queuedBytes > 0 || size > codec.room(stream)) ? copyToWait(part) : part;

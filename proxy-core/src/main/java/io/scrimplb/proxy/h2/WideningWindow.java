@@ -12,6 +12,9 @@ final class WideningWindow {
     /** What an endpoint may send before the client reads any of it: one frame of the default size. */
     static final int ENDPOINT_BYTES = 16 * 1024;
 
+    /** Enough for 40 Mbit/s at 50 ms. Smaller windows get memory first, and that of an endpoint does not shrink below it. */
+    static final int USUAL_BYTES = 256 * 1024;
+
     /**
      * What may come in advance while nothing waits: as much as Linux lets a TCP connection send by default. Enough for 640
      * Mbit/s at 50 ms.
@@ -36,23 +39,23 @@ final class WideningWindow {
     /**
      * Data came. The window grows or shrinks by the same amount, so it doubles each time it is used up.
      *
-     * @param waits whether earlier data still waits for the other side
+     * @param shrinks whether the window is too large, as when earlier data still waits for the other side
      * @param rest number of bytes that are still to come, or more
      */
-    void received(int bytes, boolean waits, long rest) {
+    void received(int bytes, boolean shrinks, long rest) {
         int size = firstBytes + givenBytes;
         if (closed || connection.codec().closed()) {
             return;
         }
-        if (waits) {
-            int back = Math.min(bytes, size - H2Limits.STREAM_WINDOW_BYTES);
+        if (shrinks) {
+            int back = Math.min(bytes, size - (client ? firstBytes : USUAL_BYTES));
             if (back > 0) {
                 connection.h2().takeBack(back);
                 change(-back);
             }
         } else if (rest > size && size < MAX_BYTES) {
-            boolean extra = size >= H2Limits.STREAM_WINDOW_BYTES;
-            int most = extra ? MAX_BYTES : H2Limits.STREAM_WINDOW_BYTES;
+            boolean extra = size >= USUAL_BYTES;
+            int most = extra ? MAX_BYTES : USUAL_BYTES;
             change(connection.h2().lend(Math.min(bytes, most - size), extra));
         }
     }

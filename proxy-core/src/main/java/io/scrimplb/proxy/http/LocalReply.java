@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  *     escaped. The whole body if there is a content type
  * @param retryAfterSeconds value of {@code Retry-After}, 0 for none
  * @param contentType of a body that is not to be made; null for an error page, or the same as JSON
- * @param extra a further header line such as {@code Location: /login}, in printable ASCII; null for none
+ * @param extra a further header line such as {@code Location: /login}, in printable ASCII, or several with CRLF between them; null for none
  */
 public record LocalReply(
         int status,

@@ -149,7 +149,8 @@ final class ClientHelloHandler extends SweptHandler {
         if (!(challenge && certificate != null) && passThrough(ctx, snapshot, hello, bytes)) {
             return;
         }
-        if (challenge && certificate == null || !challenge && !hello.protocols().isEmpty() && !speaksOneOf(hello)) {
+        if (challenge && certificate == null
+                || !challenge && !hello.protocols().isEmpty() && !speaksOneOf(hello, table)) {
             // RFC 7301, 3.2. A client that speaks another protocol must not get HTTP.
             bytes.release();
             refuse(ctx, HandshakeResult.NO_PROTOCOL, NO_APPLICATION_PROTOCOL);
@@ -197,8 +198,8 @@ final class ClientHelloHandler extends SweptHandler {
         return true;
     }
 
-    private static boolean speaksOneOf(ClientHello hello) {
-        for (String protocol : TlsContextFactory.CLIENT_PROTOCOLS) {
+    private static boolean speaksOneOf(ClientHello hello, CertificateTable table) {
+        for (String protocol : TlsContextFactory.clientProtocols(table.http2())) {
             if (hello.protocols().contains(protocol)) {
                 return true;
             }

@@ -8,9 +8,13 @@ import java.util.List;
  * @param certificates chosen by the host that the client names; the first is the default
  * @param passthroughs hosts whose connections are not decrypted
  * @param challenges of certificate authorities
+ * @param http2 whether new connections of clients may use HTTP/2. Also holds for clients that start with it in clear text
  */
 public record TlsSpec(
-        List<CertificateSpec> certificates, List<PassthroughSpec> passthroughs, List<ChallengeSpec> challenges) {
+        List<CertificateSpec> certificates,
+        List<PassthroughSpec> passthroughs,
+        List<ChallengeSpec> challenges,
+        boolean http2) {
     /** No certificates, passthroughs and challenges. */
     public static final TlsSpec NONE = new TlsSpec(List.of(), List.of(), List.of());
 
@@ -18,5 +22,11 @@ public record TlsSpec(
         certificates = List.copyOf(certificates);
         passthroughs = List.copyOf(passthroughs);
         challenges = List.copyOf(challenges);
+    }
+
+    /** With HTTP/2. */
+    public TlsSpec(
+            List<CertificateSpec> certificates, List<PassthroughSpec> passthroughs, List<ChallengeSpec> challenges) {
+        this(certificates, passthroughs, challenges, true);
     }
 }

@@ -38,6 +38,8 @@ public enum ErrorCause {
     UPSTREAM_TIMEOUT("upstream-timeout"),
     BAD_RESPONSE("bad-response"),
     RESPONSE_CUT("response-cut"),
+    /** A gRPC call ended with a status that blames the server. */
+    GRPC_ERROR("grpc-error"),
     CONNECTION_LIMIT("connection-limit"),
     /** One client has too many connections. */
     CLIENT_CONNECTIONS("client-connections"),

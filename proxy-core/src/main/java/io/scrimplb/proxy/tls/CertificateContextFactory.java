@@ -32,16 +32,6 @@ final class CertificateContextFactory {
         this.tickets = tickets;
     }
 
-    /** Creates the context for a normal certificate. */
-    SslContext forTraffic(CertificateSpec certificate) throws SSLException {
-        return context(certificate, TlsContextFactory.CLIENT_PROTOCOLS);
-    }
-
-    /** Creates the context for the certificate that answers a challenge. */
-    SslContext forChallenge(CertificateSpec certificate) throws SSLException {
-        return context(certificate, List.of(ClientHello.ACME));
-    }
-
     /** Sets the current ticket keys. */
     void renewTicketKeys(SslContext context) {
         if (context.sessionContext() instanceof OpenSslSessionContext sessions) {
@@ -49,7 +39,12 @@ final class CertificateContextFactory {
         }
     }
 
-    private SslContext context(CertificateSpec certificate, List<String> spoken) throws SSLException {
+    /**
+     * Creates the context for a certificate.
+     *
+     * @param spoken application protocols (ALPN), in order of preference
+     */
+    SslContext context(CertificateSpec certificate, List<String> spoken) throws SSLException {
         KeyManagerFactory keys = SingleKeyManager.factory(certificate);
         if (engine == TlsLibrary.OPENSSL) {
             // Without the cache, the key is parsed again for each handshake.

@@ -33,7 +33,7 @@ public final class CertificateTable {
     private static final Choice NONE = new Choice(null, null);
 
     /** Has no certificate, so every handshake is refused. */
-    public static final CertificateTable EMPTY = new CertificateTable(List.of(), Map.of(), Map.of());
+    public static final CertificateTable EMPTY = new CertificateTable(List.of(), Map.of(), Map.of(), true);
 
     private final Map<String, Choice> exact = new HashMap<>();
 
@@ -44,6 +44,7 @@ public final class CertificateTable {
     private final @Nullable ServerCertificate first;
     private final Map<String, ServerCertificate> challenges;
     private final Map<String, String> tokens;
+    private final boolean http2;
 
     /**
      * @param certificates the first is the default
@@ -53,7 +54,9 @@ public final class CertificateTable {
     CertificateTable(
             List<ServerCertificate> certificates,
             Map<String, ServerCertificate> challenges,
-            Map<String, String> tokens) {
+            Map<String, String> tokens,
+            boolean http2) {
+        this.http2 = http2;
         Choice fallback = NONE;
         for (ServerCertificate certificate : certificates) {
             for (String name : certificate.names()) {
@@ -121,5 +124,10 @@ public final class CertificateTable {
     /** Whether there are HTTP challenges to answer. */
     public boolean challengesHttp() {
         return !tokens.isEmpty();
+    }
+
+    /** Whether clients may use HTTP/2. The contexts of the certificates then offer it. */
+    public boolean http2() {
+        return http2;
     }
 }

@@ -36,7 +36,7 @@ public record ClientHello(
         suites.addAll(TlsParameters.RSA_SUITES);
         return new ClientHello(
                 ClientHelloParser.hostName(host),
-                TlsContextFactory.CLIENT_PROTOCOLS,
+                TlsContextFactory.clientProtocols(true),
                 true,
                 suites,
                 KeyKind.ALL_SCHEMES,

@@ -56,7 +56,9 @@ public final class CompiledTls {
 
     /** Compiles the next spec. */
     public CompiledTls next(TlsSpec next) {
-        if (next.certificates().equals(wanted.certificates())
+        boolean sameProtocols = next.http2() == wanted.http2();
+        if (sameProtocols
+                && next.certificates().equals(wanted.certificates())
                 && next.challenges().equals(wanted.challenges())) {
             return this;
         }
@@ -66,8 +68,9 @@ public final class CompiledTls {
             if (kept.containsKey(spec)) {
                 continue;
             }
-            ServerCertificate before = certificates.get(spec);
-            ServerCertificate now = before == null ? compile(spec, false, found) : before;
+            ServerCertificate before = sameProtocols ? certificates.get(spec) : null;
+            ServerCertificate now =
+                    before == null ? compile(spec, TlsContextFactory.clientProtocols(next.http2()), found) : before;
             if (now != null) {
                 kept.put(spec, now);
             }
@@ -89,7 +92,8 @@ public final class CompiledTls {
             }
         }
         List<ServerCertificate> inOrder = List.copyOf(kept.values());
-        return new CompiledTls(tlsContexts, next, kept, byHost, new CertificateTable(inOrder, byHost, tokens), found);
+        return new CompiledTls(
+                tlsContexts, next, kept, byHost, new CertificateTable(inOrder, byHost, tokens, next.http2()), found);
     }
 
     private void alpn(ChallengeSpec.TlsAlpn challenge, Map<String, ServerCertificate> byHost, List<SpecProblem> found) {
@@ -104,13 +108,13 @@ public final class CompiledTls {
         ServerCertificate before = challenges.get(host);
         ServerCertificate now = before != null && before.spec().equals(challenge.certificate())
                 ? before
-                : compile(challenge.certificate(), true, found);
+                : compile(challenge.certificate(), List.of(ClientHello.ACME), found);
         if (now != null) {
             byHost.put(host, now);
         }
     }
 
-    private @Nullable ServerCertificate compile(CertificateSpec spec, boolean challenge, List<SpecProblem> found) {
+    private @Nullable ServerCertificate compile(CertificateSpec spec, List<String> protocols, List<SpecProblem> found) {
         String fault = CertificateValidator.fault(spec);
         KeyKind kind = fault == null ? KeyKind.of(spec.key()) : null;
         if (fault == null && kind == null) {
@@ -118,9 +122,7 @@ public final class CompiledTls {
         }
         if (fault == null && kind != null) {
             try {
-                SslContext context = challenge
-                        ? tlsContexts.forClients().forChallenge(spec)
-                        : tlsContexts.forClients().forTraffic(spec);
+                SslContext context = tlsContexts.forClients().context(spec, protocols);
                 return new ServerCertificate(
                         spec, CertificateValidator.names(spec.chain().get(0)), kind, context);
             } catch (SSLException | IllegalArgumentException e) {

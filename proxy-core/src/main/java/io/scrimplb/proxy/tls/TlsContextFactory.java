@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * needed. Called under the lock of ProxyServer.
  */
 public final class TlsContextFactory {
-    /** Application protocols for clients (ALPN), in order of preference. */
-    public static final List<String> CLIENT_PROTOCOLS =
+    private static final List<String> HTTP_1 = List.of(ApplicationProtocolNames.HTTP_1_1);
+    private static final List<String> HTTP_2_OR_1 =
             List.of(ApplicationProtocolNames.HTTP_2, ApplicationProtocolNames.HTTP_1_1);
 
     private final List<TlsLibrary> wanted;
@@ -28,6 +28,11 @@ public final class TlsContextFactory {
     /** @param wanted engines by preference; the JDK's is last */
     public TlsContextFactory(List<TlsLibrary> wanted) {
         this.wanted = wanted;
+    }
+
+    /** Application protocols for clients (ALPN), in order of preference. */
+    public static List<String> clientProtocols(boolean http2) {
+        return http2 ? HTTP_2_OR_1 : HTTP_1;
     }
 
     /** Chosen at the first call. */

@@ -2,11 +2,8 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
-import io.netty.channel.ChannelOption;
-import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
-import io.netty.channel.uring.IoUringChannelOption;
 import io.netty.channel.uring.IoUringSocketChannel;
 import io.netty.channel.uring.IoUringTcpInfo;
 
@@ -27,6 +24,8 @@ public enum HostSilence {
     /** The largest number that Linux allows. The caller decides when to give up, not the kernel. */
     private static final int MAX_PROBES = 127;
 
+    private static final TcpKeepAlive PROBING = new TcpKeepAlive(PROBE_SECONDS, PROBE_SECONDS, MAX_PROBES);
+
     private static final int LOST_PROBES = 7;
 
     /** Linux sends them after 0.2, 0.6, 1.4, 3 and 6.2 s at the earliest. */
@@ -39,20 +38,12 @@ public enum HostSilence {
     public static HostSilence of(Channel connection) {
         try {
             if (connection instanceof EpollSocketChannel socket) {
-                probe(
-                        socket,
-                        EpollChannelOption.TCP_KEEPIDLE,
-                        EpollChannelOption.TCP_KEEPINTVL,
-                        EpollChannelOption.TCP_KEEPCNT);
+                PROBING.enable(socket);
                 EpollTcpInfo info = socket.tcpInfo();
                 return of(info.probes(), info.retransmits(), info.lastDataSent());
             }
             if (connection instanceof IoUringSocketChannel socket) {
-                probe(
-                        socket,
-                        IoUringChannelOption.TCP_KEEPIDLE,
-                        IoUringChannelOption.TCP_KEEPINTVL,
-                        IoUringChannelOption.TCP_KEEPCNT);
+                PROBING.enable(socket);
                 IoUringTcpInfo info = socket.tcpInfo();
                 return of(info.probes(), info.retransmits(), info.lastDataSent());
             }
@@ -67,19 +58,5 @@ public enum HostSilence {
             return GONE;
         }
         return probes > 0 || retransmissions > 0 ? SHORT : NONE;
-    }
-
-    private static void probe(
-            Channel socket,
-            ChannelOption<Integer> idle,
-            ChannelOption<Integer> interval,
-            ChannelOption<Integer> count) {
-        if (socket.config().getOption(interval) != PROBE_SECONDS) {
-            socket.config().setOption(count, MAX_PROBES);
-            socket.config().setOption(interval, PROBE_SECONDS);
-            socket.config().setOption(ChannelOption.SO_KEEPALIVE, true);
-            // Last, because Linux then counts the time that the connection has been idle already.
-            socket.config().setOption(idle, PROBE_SECONDS);
-        }
     }
 }

@@ -307,6 +307,14 @@ public final class Attempt {
         return best >= least && (stopped || best >= Pick.DOUBTED || best == Pick.UNREACHABLE);
     }
 
+    /** The end of the response says that the endpoint has failed, as gRPC does. Counts like the status 500. */
+    public void failedAfterHead(InetAddress client) {
+        if (current != null && status < 500) {
+            status = 500;
+            trials.responded(upstream, current, status, client, loop.now());
+        }
+    }
+
     /** A connection was made. The endpoint becomes that of the current attempt, if it was set aside for a quicker one. */
     public void connected(Endpoint endpoint, long tookNanos) {
         endpoint.state().connected(loop.now());

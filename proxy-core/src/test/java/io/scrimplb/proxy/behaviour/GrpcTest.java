@@ -352,10 +352,10 @@ class GrpcTest {
         ClientCalls.blockingUnaryCall(channel, UNARY, CallOptions.DEFAULT, "first");
         Deadline soon = Deadline.after(500, TimeUnit.MILLISECONDS);
 
-        // The server has a timer too. If that is quicker, it resets the stream, and the proxy answers 502.
+        // The server has a timer too. If that is quicker, it resets the stream.
         assertThatThrownBy(
                         () -> ClientCalls.blockingUnaryCall(channel, NEVER, CallOptions.DEFAULT.withDeadline(soon), ""))
-                .hasMessageMatching("(?s)DEADLINE_EXCEEDED.*|UNAVAILABLE.*upstream-reset.*");
+                .hasMessageMatching("(?s)DEADLINE_EXCEEDED.*|CANCELLED.*");
         assertThat(soon.isExpired()).as("not before the deadline").isTrue();
         assertThat(cancelled.await(10, TimeUnit.SECONDS)).isTrue();
     }

@@ -28,7 +28,12 @@ class Http2FlowTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 
     /** The window of each stream. */
-    private static final int STREAM_WINDOW_BYTES = 256 * 1024;
+
+    /** The whole frames that fit into the first window. */
+    private static final int STREAM_WINDOW_BYTES = 64 * 1024;
+
+    /** Delay of a simulated line. */
+    private static final int ROUND_TRIP_MILLIS = 50;
 
     private static final int FRAME_BYTES = 16 * 1024;
 
@@ -219,13 +224,13 @@ class Http2FlowTest {
         H2Client client = client();
         client.stillServes();
         byte[] chunk = new byte[16 * 1024];
-        int[] stalled = new int[6];
+        int[] stalled = new int[24];
         for (int i = 0; i < stalled.length; i++) {
             stalled[i] = client.begin("POST", "a.test", "/stalled");
         }
         long connectionWindow = 65_535;
         long[] windows = new long[stalled.length];
-        java.util.Arrays.fill(windows, 256 * 1024);
+        java.util.Arrays.fill(windows, STREAM_WINDOW_BYTES);
         for (int i = 0; i < stalled.length; i++) {
             while (windows[i] >= chunk.length) {
                 while (connectionWindow < chunk.length) {
@@ -245,38 +250,33 @@ class Http2FlowTest {
         release.countDown();
         for (int stream : stalled) {
             client.send(H2Frame.data(stream, true));
-            assertThat(client.response(stream).text()).isEqualTo("262144");
+            assertThat(client.response(stream).text()).isEqualTo(String.valueOf(STREAM_WINDOW_BYTES));
         }
     }
 
     @Test
-    void anUploadThatItsEndpointTakesSeldomWaitsForItsWindow() throws Exception {
+    void theWindowOfAFastUploadFromFarAwayGrows() throws Exception {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> exchange.send(
                 200, String.valueOf(exchange.body().transferTo(java.io.OutputStream.nullOutputStream())))));
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         H2Client client = client();
-        client.stillServes();
+        client.answeringNothing().stillServes();
+        Thread.sleep(ROUND_TRIP_MILLIS);
+        client.send(H2Frame.of(H2Frame.SETTINGS, H2Frame.ACK, 0));
         int upload = client.begin("POST", "a.test", "/");
         H2Frame part = H2Frame.data(upload, false, new byte[FRAME_BYTES]);
-        long connectionWindow = 65_535;
-        long streamWindow = STREAM_WINDOW_BYTES;
-        long largestUpdate = 0;
+        long window = STREAM_WINDOW_BYTES;
         long sent = 0;
 
-        while (largestUpdate < 4 * STREAM_WINDOW_BYTES) {
-            if (Math.min(connectionWindow, streamWindow) >= FRAME_BYTES) {
+        while (window < 8 * STREAM_WINDOW_BYTES) {
+            for (; window >= FRAME_BYTES; window -= FRAME_BYTES) {
                 client.send(part);
-                connectionWindow -= FRAME_BYTES;
-                streamWindow -= FRAME_BYTES;
                 sent += FRAME_BYTES;
-                continue;
             }
-            H2Frame frame = client.next();
-            if (frame.is(H2Frame.WINDOW_UPDATE) && frame.stream() == 0) {
-                connectionWindow += frame.number();
-            } else if (frame.is(H2Frame.WINDOW_UPDATE)) {
-                streamWindow += frame.number();
-                largestUpdate = Math.max(largestUpdate, frame.number());
+            Thread.sleep(ROUND_TRIP_MILLIS);
+            client.send(H2Frame.ping(0));
+            for (H2Frame frame = client.next(); !frame.is(H2Frame.PING); frame = client.next()) {
+                window += frame.is(H2Frame.WINDOW_UPDATE) && frame.stream() == upload ? frame.number() : 0;
             }
         }
 
@@ -465,5 +465,15 @@ class Http2FlowTest {
 
         assertThat(client.response(upgrade(client, "/")).reset()).isEqualTo(H2Frame.INTERNAL_ERROR);
         proxy.awaitNothingInFlight();
+    }
+
+    /** libcurl 7.88, and so the git of Debian 12, repeats data if its socket is full. */
+    @Test
+    void theFirstWindowFitsIntoTheSocketOfAClient() throws Exception {
+        proxy.start(SpecBuilder.web());
+
+        H2Frame settings = client().next(H2Frame.SETTINGS, 0);
+
+        assertThat(settings.setting(H2Frame.INITIAL_WINDOW_SIZE, 0)).isBetween(64 * 1024L, 70 * 1024L);
     }
 }

@@ -12,6 +12,7 @@ import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.testing.TestSize;
@@ -351,5 +352,21 @@ final class TlsTest {
         try (RawClient after = RawClient.connect(address)) {
             assertThat(after.get("app.example", "/").status()).isEqualTo(200);
         }
+    }
+
+    @EveryEngine
+    void http2CanBeTurnedOffWhileTheCertificateStays(TlsEngine engine) throws Exception {
+        proxy.by(engine);
+        SpecBuilder spec = secure(EC).http(SpecBuilder.WEB, SpecBuilder.anyPort());
+        InetSocketAddress address = start(spec);
+
+        proxy.swap(
+                spec.tls(new TlsSpec(List.of(EC), List.of(), List.of(), false)).revision(2));
+
+        try (RawClient client =
+                TlsClient.asking("app.example").offering("h2", "http/1.1").connect(address)) {
+            assertThat(client.get("app.example", "/").text()).isEqualTo("app");
+        }
+        assertThat(proxy.client().head("PRI * HTTP/2.0").response().status()).isIn(400, 505);
     }
 }

@@ -20,7 +20,7 @@ class AbuseGuardTest {
     void onePingForEachPieceOfDataIsNoFlood() {
         assertThatCode(() -> {
                     for (int i = 0; i < 100 * AbuseGuard.USELESS_FRAMES; i++) {
-                        guard.sent(1);
+                        guard.forwarded();
                         ping(1);
                     }
                 })
@@ -39,18 +39,18 @@ class AbuseGuardTest {
                         guard.sent(1);
                         guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
                         guard.frame(4, Http2FrameTypes.WINDOW_UPDATE, 0, 0);
-                        guard.answered();
+                        guard.forwarded();
                     }
                 })
                 .doesNotThrowAnyException();
     }
 
     @Test
-    void moreThanOneForEachPieceAre() {
+    void manyForEachPieceAre() {
         assertThatThrownBy(() -> {
                     for (int i = 0; i < 2 * AbuseGuard.USELESS_FRAMES; i++) {
-                        guard.sent(1);
-                        ping(2);
+                        guard.forwarded();
+                        ping(AbuseGuard.FRAMES_A_PART + 1);
                     }
                 })
                 .hasMessageContaining("useless frames");

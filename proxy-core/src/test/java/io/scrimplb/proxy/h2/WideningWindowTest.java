@@ -86,7 +86,7 @@ final class WideningWindowTest {
         receive(window, WideningWindow.MAX_BYTES, !WAITS);
         receive(window, 2 * WideningWindow.MAX_BYTES, WAITS);
 
-        assertThat(growth(stream)).isEqualTo(H2Limits.STREAM_WINDOW_BYTES - WideningWindow.ENDPOINT_BYTES);
+        assertThat(growth(stream)).isEqualTo(WideningWindow.USUAL_BYTES - WideningWindow.ENDPOINT_BYTES);
         assertThat(connectionGrowth()).isZero();
     }
 

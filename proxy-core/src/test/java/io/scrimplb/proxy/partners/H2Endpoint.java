@@ -35,7 +35,6 @@ public final class H2Endpoint implements AutoCloseable {
     private final List<H2Frame> goodbyes = new CopyOnWriteArrayList<>();
     private final AtomicInteger pings = new AtomicInteger();
     private final boolean told;
-    private volatile boolean answersPings = true;
     private volatile Runnable greeting = () -> {};
     private volatile SSLContext context;
 
@@ -222,7 +221,7 @@ public final class H2Endpoint implements AutoCloseable {
                 }
                 case H2Frame.PING -> {
                     pings.incrementAndGet();
-                    if (!ack && answersPings) {
+                    if (!ack) {
                         send(H2Frame.of(H2Frame.PING, H2Frame.ACK, 0, frame.payload()));
                     }
                 }
@@ -328,11 +327,6 @@ public final class H2Endpoint implements AutoCloseable {
             synchronized (windows) {
                 windows.notifyAll();
             }
-        }
-
-        /** Stops answering PING. */
-        void goSilent() {
-            answersPings = false;
         }
 
         private void end() {

@@ -254,11 +254,6 @@ public final class H2EndpointExchange {
         connection.socket().close();
     }
 
-    /** Stops answering anything on the connection. */
-    public void goSilent() {
-        connection.goSilent();
-    }
-
     // ---- Called by the connection, on its thread
 
     void data(H2Frame frame) {

@@ -27,6 +27,7 @@ public final class BrokenCertificate {
         return new CertificateTable(
                 List.of(new ServerCertificate(spec, Set.of(host), KeyKind.of(spec.key()), context)),
                 Map.of(),
-                Map.of());
+                Map.of(),
+                true);
     }
 }

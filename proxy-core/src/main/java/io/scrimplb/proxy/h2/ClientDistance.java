@@ -1,0 +1,59 @@
+package io.scrimplb.proxy.h2;
+
+/**
+ * Tells whether an upload comes from so far away that it needs a larger window than the first.
+ *
+ * <p>The git of Debian 12 (libcurl 7.88) has two faults. It sends data twice if a write fills its socket. That happens with a
+ * large window on a short line, where send buffers stay small. And it hangs if it has to wait for the window within the last 2 KiB
+ * of a push. That happens with a small window on a long line.
+ *
+ * <p>Times are {@link System#nanoTime()}. Not thread-safe.
+ */
+final class ClientDistance {
+    /** With a shorter round trip, the first window allows more than 250 Mbit/s, and measurements show mostly scheduling. */
+    private static final long NEAR_NANOS = 2_000_000;
+
+    /**
+     * A busy machine looks like distance, and the shorter the delay, the longer it may do so. A delay counts after (this / delay)
+     * squared rounds: 3 of 50 ms, 19 of 20 ms, or 289 of 5 ms.
+     */
+    private static final double CERTAIN_NANOS = 85_000_000;
+
+    private static final int MIN_ROUNDS = 3;
+
+    private long shortestRoundNanos = Long.MAX_VALUE;
+    private long rounds;
+    private long roundBeganNanos;
+    private long roundBytes;
+
+    /** What the client could still send when the round began; negative before the first one. */
+    private int creditBytes = -1;
+
+    private boolean far;
+
+    /**
+     * Data came. A round ends with the first byte that needed a later WINDOW_UPDATE, so it takes at least a round trip.
+     *
+     * @param windowBytes what the client may send after this data
+     * @param roundTripNanos of the connection; 0 if it is not known
+     */
+    void received(int bytes, int windowBytes, long roundTripNanos, long nowNanos) {
+        roundBytes += bytes;
+        if (roundBytes <= creditBytes) {
+            return;
+        }
+        if (creditBytes >= 0) {
+            shortestRoundNanos = Math.min(shortestRoundNanos, nowNanos - roundBeganNanos);
+            long delayNanos = Math.min(roundTripNanos, shortestRoundNanos);
+            rounds++;
+            far = delayNanos >= NEAR_NANOS && rounds >= Math.max(MIN_ROUNDS, Math.pow(CERTAIN_NANOS / delayNanos, 2));
+        }
+        roundBeganNanos = nowNanos;
+        roundBytes = 0;
+        creditBytes = windowBytes;
+    }
+
+    boolean isFar() {
+        return far;
+    }
+}

@@ -1,0 +1,78 @@
+package io.scrimplb.proxy.h2;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import io.scrimplb.proxy.http.Ascii;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+
+/** What the proxy knows of gRPC: how to recognise a call, and what its status means (PROTOCOL-HTTP2.md of gRPC). */
+final class Grpc {
+    private static final String MEDIA_TYPE = "application/grpc";
+    private static final byte[] CONTENT_TYPE = "content-type".getBytes(US_ASCII);
+    private static final byte[] STATUS = "grpc-status".getBytes(US_ASCII);
+
+    private static final int UNKNOWN = 2;
+    private static final int DEADLINE_EXCEEDED = 4;
+    private static final int PERMISSION_DENIED = 7;
+    private static final int RESOURCE_EXHAUSTED = 8;
+    private static final int UNIMPLEMENTED = 12;
+    private static final int INTERNAL = 13;
+    private static final int UNAVAILABLE = 14;
+    private static final int DATA_LOSS = 15;
+    private static final int UNAUTHENTICATED = 16;
+
+    private Grpc() {}
+
+    /** Whether this is the head of a call. gRPC-Web is ordinary HTTP. */
+    static boolean isCall(FieldSection request) {
+        int field = request.indexOf(CONTENT_TYPE);
+        if (field < 0) {
+            return false;
+        }
+        int from = request.valueStart[field];
+        int to = request.valueEnd[field];
+        return Ascii.startsWith(request.bytes, from, to, MEDIA_TYPE)
+                && !Ascii.startsWith(request.bytes, from, to, MEDIA_TYPE + "-");
+    }
+
+    /** Whether the fields that end a response have a status that blames the server, as 5xx does in HTTP. */
+    static boolean isServerError(FieldSection last) {
+        int field = last.indexOf(STATUS);
+        if (field < 0) {
+            return false;
+        }
+        int code = 0;
+        for (int at = last.valueStart[field]; at < last.valueEnd[field]; at++) {
+            int digit = last.bytes[at] - '0';
+            if (digit < 0 || digit > 9 || code > UNAUTHENTICATED) {
+                return false;
+            }
+            code = 10 * code + digit;
+        }
+        return switch (code) {
+            case UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE, DATA_LOSS -> true;
+            default -> false;
+        };
+    }
+
+    /** Turns an error page into a status without a body. The HTTP status stays, for logs and for proxies on the way. */
+    static LocalReply reply(LocalReply reply) {
+        ErrorCause cause = reply.cause();
+        if (cause == null) {
+            return reply;
+        }
+        int code = switch (reply.status()) {
+            case 401 -> UNAUTHENTICATED;
+            case 403 -> PERMISSION_DENIED;
+            case 404 -> UNIMPLEMENTED;
+            case 408 -> DEADLINE_EXCEEDED;
+            case 413 -> RESOURCE_EXHAUSTED;
+            case 421, 429, 502, 503, 504 -> UNAVAILABLE;
+            default -> INTERNAL;
+        };
+        String lines = "grpc-status: " + code + "\r\ngrpc-message: load balancer: " + cause.label()
+                + (reply.extra() == null ? "" : "\r\n" + reply.extra());
+        return new LocalReply(reply.status(), cause, "", reply.retryAfterSeconds(), MEDIA_TYPE, lines);
+    }
+}

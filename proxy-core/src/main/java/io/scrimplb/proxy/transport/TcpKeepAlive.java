@@ -1,0 +1,68 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.channel.uring.IoUringChannelOption;
+import io.netty.channel.uring.IoUringSocketChannel;
+import jdk.net.ExtendedSocketOptions;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets the kernel close a quiet connection whose other end is gone. The peer's kernel answers the
+ * probes, so an application does not see them, and may be as busy as it likes.
+ */
+public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) {
+    /** Gives up after 15 + 6 * 5 = 45 s. */
+    public static final TcpKeepAlive USUAL = new TcpKeepAlive(15, 5, 6);
+
+    private static final Logger log = LoggerFactory.getLogger(TcpKeepAlive.class);
+
+    /** Does nothing for a stream of a tunnel, since the tunnel watches its own connections. */
+    public void enable(Channel channel) {
+        if (channel instanceof EpollSocketChannel) {
+            set(
+                    channel,
+                    EpollChannelOption.TCP_KEEPIDLE,
+                    EpollChannelOption.TCP_KEEPINTVL,
+                    EpollChannelOption.TCP_KEEPCNT);
+        } else if (channel instanceof IoUringSocketChannel) {
+            set(
+                    channel,
+                    IoUringChannelOption.TCP_KEEPIDLE,
+                    IoUringChannelOption.TCP_KEEPINTVL,
+                    IoUringChannelOption.TCP_KEEPCNT);
+        } else if (channel instanceof NioSocketChannel) {
+            set(
+                    channel,
+                    NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPIDLE),
+                    NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPINTERVAL),
+                    NioChannelOption.of(ExtendedSocketOptions.TCP_KEEPCOUNT));
+        }
+    }
+
+    private void set(
+            Channel channel,
+            ChannelOption<Integer> idle,
+            ChannelOption<Integer> interval,
+            ChannelOption<Integer> probes) {
+        try {
+            if (!Integer.valueOf(intervalSeconds).equals(channel.config().getOption(interval))
+                    || !channel.config().getOption(ChannelOption.SO_KEEPALIVE)) {
+                channel.config().setOption(probes, maxProbes);
+                channel.config().setOption(interval, intervalSeconds);
+                channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
+                // Last, because Linux then counts the time that the connection has been idle already.
+                channel.config().setOption(idle, idleSeconds);
+            }
+        } catch (ChannelException e) {
+            // The socket is closing, which is reported separately.
+            log.debug("could not set the options of a socket: {}", e.getMessage());
+        }
+    }
+}
