@@ -40,6 +40,10 @@ public final class HeaderEdits {
     }
 
     public void clear() {
+        if (count > 0) {
+            // A line with placeholders can be long.
+            Arrays.fill(edits, null);
+        }
         count = 0;
     }
 
