@@ -116,7 +116,8 @@ def _cell(workload: Workload, proxy: Proxy, site: Deployment) -> Result:
                 start([sys.executable, str(_HERE / "compat_apps.py"), str(port)], port)
             else:
                 command = [tools.path_of("gunicorn"), "--chdir", str(_HERE), "--bind", f"127.0.0.1:{port}"]
-                command += ["--threads", str(site.application.threads), "compat_apps:web"]
+                # With the default of 2 s, it closes connections just as the next request comes.
+                command += ["--keep-alive", "75", "--threads", str(site.application.threads), "compat_apps:web"]
                 await_answer("gunicorn", start(command, port, ENDPOINT=str(number), SHARED=str(site.directory)), port)
         start(proxy(site), site.port)
         try:

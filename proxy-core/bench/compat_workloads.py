@@ -84,7 +84,7 @@ def _long_polling(site: Deployment) -> Result:
             for _ in range(8):
                 client.request("GET", "/work?2" if polls else "/", headers={"Host": HOST, "Cookie": cookie})
                 stayed.append(client.getresponse().read() == home)
-                time.sleep(0 if polls else 1.5)  # gunicorn closes a connection that is idle for 2 s.
+                time.sleep(0 if polls else 1.5)
         return stayed
 
     with ThreadPoolExecutor(20) as clients:

@@ -75,6 +75,10 @@ class RealProgramsIT {
         git("-C", "work", "commit", "--quiet", "--message", "Add content");
         String url = "https://localhost:" + port + "/git/site.git";
         git("-C", "work", "push", "--quiet", url, "HEAD:refs/heads/main");
+        if (run("git", "git", "--version").stdout().equals(List.of("git version 2.39.5"))) {
+            assertThat(Files.readString(directory.resolve("git-trace")))
+                    .contains("POST /git/site.git/git-receive-pack HTTP/1.1");
+        }
         git("clone", "--quiet", "--branch", "main", url, "clone");
 
         assertThat(Files.readAllBytes(directory.resolve("clone/content"))).isEqualTo(content);
@@ -195,6 +199,8 @@ class RealProgramsIT {
                 Map.entry("HOME", directory.toString()),
                 Map.entry("no_proxy", "localhost"),
                 Map.entry("GIT_CONFIG_NOSYSTEM", "1"),
+                Map.entry("GIT_TRACE_CURL", directory.resolve("git-trace").toString()),
+                Map.entry("GIT_TRACE_CURL_NO_DATA", "1"),
                 // Random bytes do not get smaller, and trying takes seconds.
                 Map.entry("GIT_CONFIG_COUNT", "1"),
                 Map.entry("GIT_CONFIG_KEY_0", "core.compression"),

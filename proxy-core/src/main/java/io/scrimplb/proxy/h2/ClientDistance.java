@@ -3,9 +3,8 @@ package io.scrimplb.proxy.h2;
 /**
  * Tells whether an upload comes from so far away that it needs a larger window than the first.
  *
- * <p>The git of Debian 12 (libcurl 7.88) has two faults. It sends data twice if a write fills its socket. That happens with a
- * large window on a short line, where send buffers stay small. And it hangs if it has to wait for the window within the last 2 KiB
- * of a push. That happens with a small window on a long line.
+ * <p>libcurl 7.88, which Debian 12 has, may send data twice if a write fills its socket. That happens with a large window on a short
+ * line, where send buffers stay small.
  *
  * <p>Times are {@link System#nanoTime()}. Not thread-safe.
  */

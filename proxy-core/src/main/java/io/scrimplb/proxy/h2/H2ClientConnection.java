@@ -169,6 +169,8 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
             // remembering it, and would then treat their next frames as an error of the connection.
             codec().guard().useless(1, h2().loop().now());
             codec().reset(stream, Http2Error.REFUSED_STREAM);
+        } else if (streamId == 1 && secure() && GitPush.needsHttp1(fields)) {
+            codec().reset(stream, Http2Error.HTTP_1_1_REQUIRED);
         } else {
             h2().loop().memory().charge(Footprint.STREAM);
             H2ClientStream begun = new H2ClientStream(this, stream);

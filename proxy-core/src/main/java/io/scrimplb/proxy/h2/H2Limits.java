@@ -13,7 +13,7 @@ final class H2Limits {
 
     /**
      * What a client may send on a stream before the endpoint accepts any of it: about as much as nginx and HAProxy allow.
-     * No multiple of a frame, so that git seldom waits just before the end of a file of round size. See {@link ClientDistance}.
+     * See {@link ClientDistance}.
      */
     static final int STREAM_WINDOW_BYTES = 67 * 1024;
 
