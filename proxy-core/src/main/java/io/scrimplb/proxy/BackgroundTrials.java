@@ -15,6 +15,7 @@ import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.StatusRange;
 import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.FailFastLoops;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.upstream.EndpointTrials;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -78,7 +79,7 @@ final class BackgroundTrials {
     }
 
     void start() {
-        // For the first time now, because with a full heap the classes it needs could not be loaded.
+
         loop.executor().scheduleWithFixedDelay(this::look, 0, LOOK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
@@ -103,9 +104,11 @@ final class BackgroundTrials {
                     tryAgain(upstream, endpoint, ejection);
                 }
             });
-        } catch (RuntimeException | OutOfMemoryError e) {
-            // An exception would end the timer, and no endpoint would come back any more. Mostly a lack of memory.
+        } catch (RuntimeException e) {
+            // An exception would end the timer, and no endpoint would come back any more.
             log.debug("could not try endpoints", e);
+        } catch (Error e) {
+            FailFastLoops.escalate(e);
         }
     }
 
@@ -210,6 +213,10 @@ final class BackgroundTrials {
                         upstream.queue().wake(Integer.MAX_VALUE);
                     } else {
                         ejection.trialFailed(loop.now());
+                        if (result.kind() == CheckResult.Kind.REFUSED && !reason.unreachable()) {
+                            // What comes back is a new process, which has to pass its health check.
+                            trials.failed(upstream, endpoint, Outcome.REFUSED, loop.now());
+                        }
                     }
                 });
     }

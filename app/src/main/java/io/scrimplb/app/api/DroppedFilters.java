@@ -2,9 +2,11 @@ package io.scrimplb.app.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.admin.AdminRequest;
+import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.store.StoreException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
@@ -24,19 +26,32 @@ final class DroppedFilters {
      * @throws StoreException if the document loses a filter that protects the application, and the request does not name it
      */
     static void check(AdminRequest request, JsonNode sent, JsonNode before, JsonNode after) throws StoreException {
+        for (Map.Entry<String, JsonNode> setting : before.properties()) {
+            String key = setting.getKey();
+            if (ApplicationSettings.protects(key)
+                    && !key.equals(FILTERS)
+                    && !setting.getValue().isNull()
+                    && !after.has(key)
+                    && !sent.has(key)) {
+                throw new StoreException(
+                        StoreException.Kind.INVALID,
+                        "this would drop the " + key + " that the document has now; send it too, or set it to null");
+            }
+        }
         if (sent.has(FILTERS) && sent.get(FILTERS).isEmpty()) {
             return;
         }
         List<String> dropped = new ArrayList<>();
-        if (hasAllow(before) && !hasAllow(after)) {
+        if (allowLists(after) < allowLists(before)) {
             dropped.add(ALLOW);
         }
         if (!replacedHeaders(after).containsAll(replacedHeaders(before))) {
             dropped.add(HEADERS);
         }
-        List<String> named =
-                new ArrayList<>(List.of(request.parameter(PARAMETER).orElse("").split(",", -1)));
-        named.addAll(texts(sent.path(PARAMETER)));
+        // A name that the document has already is meant for the settings below it.
+        List<String> named = new ArrayList<>(texts(sent.path(PARAMETER)));
+        named.removeAll(texts(before.path(PARAMETER)));
+        named.addAll(List.of(request.parameter(PARAMETER).orElse("").split(",", -1)));
         if (!named.containsAll(dropped)) {
             throw new StoreException(
                     StoreException.Kind.INVALID,
@@ -45,8 +60,11 @@ final class DroppedFilters {
         }
     }
 
-    private static boolean hasAllow(JsonNode document) {
-        return document.path(FILTERS).valueStream().anyMatch(filter -> filter.has(ALLOW));
+    private static long allowLists(JsonNode document) {
+        return document.path(FILTERS)
+                .valueStream()
+                .filter(filter -> filter.has(ALLOW))
+                .count();
     }
 
     /** The headers that clients cannot send. */

@@ -249,4 +249,21 @@ final class ConfigResourcesTest {
         json(send(method, "", other, "remove-filters=allow,headers"));
         json(send(method, "", "{\"filters\":null}"));
     }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '`',
+            value = {
+                "{'body-bytes':'1k'} | {'filters':[]} | 422",
+                "{'body-bytes':'1k'} | {'body-bytes':null} | 200",
+                "{'filters':[{'allow':'::1'},{'allow':'::/0'}]} | {'filters':[{'allow':'::/0'}]} | 422",
+                "{'remove-filters':'allow','filters':[{'allow':'::1'}]} | {'remove-filters':'allow'} | 422",
+                "{'filters':[{'allow':'::1'}]} | {'remove-filters':'allow'} | 200"
+            })
+    void aPutLosesNoProtectionUnnamed(String before, String after, int status) throws IOException {
+        json(send("PUT", "", before.replace('\'', '"')));
+
+        assertThat(send("PUT", "", after.replace('\'', '"')).status()).isEqualTo(status);
+    }
 }

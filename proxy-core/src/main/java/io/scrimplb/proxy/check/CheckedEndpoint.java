@@ -6,6 +6,7 @@ import io.scrimplb.proxy.health.CheckSeries;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.FailedCheck;
 import io.scrimplb.proxy.health.Outcome;
+import io.scrimplb.proxy.transport.FailFastLoops;
 import io.scrimplb.proxy.transport.Loop;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -149,8 +150,9 @@ final class CheckedEndpoint {
         stopped = true;
         cancel();
         abort();
+        boolean failed = health.failedCheck().isPresent();
         health.checked(null);
-        if (!series.healthy()) {
+        if (failed) {
             // Nobody will notice any more when it is well again.
             checks.changed(new CheckChange(key, true, "", hinted));
         }
@@ -186,11 +188,13 @@ final class CheckedEndpoint {
         request = begun;
         try {
             begun.begin(checks.loops());
-        } catch (RuntimeException | OutOfMemoryError e) {
-            // There may be memory next time. An exception would end the checks of this endpoint.
+        } catch (RuntimeException e) {
+            // An exception would end the checks of this endpoint.
             log.debug("could not check {}", target.endpoint(), e);
             begun.abort();
             result(CheckResult.UNKNOWN);
+        } catch (Error e) {
+            FailFastLoops.escalate(e);
         }
     }
 

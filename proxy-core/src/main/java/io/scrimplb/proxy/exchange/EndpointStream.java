@@ -57,6 +57,11 @@ public interface EndpointStream {
     /** Bytes of memory that are taken by what waits for the endpoint, or has come from it and waits. */
     long heldBytes();
 
+    /** Bytes of heap that count for this stream beyond a socket. */
+    default long codecBytes() {
+        return 0;
+    }
+
     /** Whether it takes more of the body. If not, the client's body is not read. */
     boolean isWritable();
 

@@ -236,8 +236,10 @@ public final class Exchange {
     /** Bytes of heap that the exchange takes, with its connection to an endpoint. */
     public long heapBytes() {
         HeldRequest waiting = held;
+        EndpointStream to = endpoint;
         return Footprint.EXCHANGE
                 + endpointBytes
+                + (to == null ? 0 : to.codecBytes())
                 + request.keptBytes()
                 + accounting.keptBytes()
                 + (waiting == null ? 0 : waiting.head().bytes.length);

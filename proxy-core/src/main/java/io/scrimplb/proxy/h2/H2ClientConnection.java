@@ -14,6 +14,7 @@ import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.SendBuffer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -164,10 +165,14 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
         if (known != null) {
             h2().loop().memory().charge(fields.length);
             known.trailers(fields);
-        } else if (codec().connection().remote().numActiveStreams() > maxStreams()) {
+        } else if (codec().connection().remote().numActiveStreams() > H2Limits.MAX_STREAMS) {
             // A client that has not read our SETTINGS yet may open many more. Netty's codec would refuse them without
             // remembering it, and would then treat their next frames as an error of the connection.
             codec().guard().useless(1, h2().loop().now());
+            codec().reset(stream, Http2Error.REFUSED_STREAM);
+        } else if (codec().connection().remote().numActiveStreams() > H2Limits.THROTTLED_STREAMS
+                && h2().loop().memory().isThrottled(context().channel())) {
+            // No abuse, because our SETTINGS allow the stream.
             codec().reset(stream, Http2Error.REFUSED_STREAM);
         } else if (streamId == 1 && secure() && GitPush.needsHttp1(fields)) {
             codec().reset(stream, Http2Error.HTTP_1_1_REQUIRED);
@@ -177,12 +182,6 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
             streams().put(stream, begun);
             begun.request(fields, endsStream);
         }
-    }
-
-    private int maxStreams() {
-        return h2().loop().memory().isThrottled(context().channel())
-                ? H2Limits.THROTTLED_STREAMS
-                : H2Limits.MAX_STREAMS;
     }
 
     @Override
@@ -326,6 +325,12 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> {
     @Override
     public long heapBytes() {
         return super.heapBytes() + streams().sum(H2ClientStream::heapBytes);
+    }
+
+    @Override
+    public boolean isBusy() {
+        return codec().connection().numActiveStreams() > 0
+                || !SendBuffer.isSent(context().channel());
     }
 
     @Override

@@ -10,7 +10,7 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.transport.Footprint;
-import io.scrimplb.proxy.transport.SendBuffer;
+import io.scrimplb.proxy.transport.MemoryLedger;
 import io.scrimplb.proxy.transport.SweptHandler;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -27,11 +27,13 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
     private @Nullable H2Codec codec;
     private @Nullable H2Streams<S> streams;
     private boolean dirty;
+
+    /** What was charged for the HPACK table after the audit with the number {@link #chargedAudit}. */
+    private int chargedTableBytes;
+
+    private int chargedAudit;
     private long startedNanos;
     private long roundTripNanos;
-
-    /** What was charged for the HPACK table since the last audit of the memory. */
-    private int chargedTableBytes;
 
     H2Connection(H2Resources h2) {
         this.h2 = h2;
@@ -86,16 +88,19 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
     /** A few bytes can stand for a large head, and one read can bring hundreds of heads. So there has to be room before each. */
     @Override
     public void beforeFields(int bytes) {
+        MemoryLedger memory = h2.loop().memory();
+        if (chargedAudit != memory.audits()) {
+            chargedAudit = memory.audits();
+            chargedTableBytes = 0;
+        }
         int growth = Math.min(HpackTableSize.maxGrowth(bytes), HpackTableSize.MAX_BYTES - chargedTableBytes);
         chargedTableBytes += growth;
-        h2.loop().memory().charge(growth);
-        h2.loop().memory().enforce();
+        memory.charge(growth);
+        memory.enforce();
     }
 
-    /** An audit asks for this, and replaces all charges by it. */
     @Override
     public long heapBytes() {
-        chargedTableBytes = 0;
         return Footprint.of(context().channel()) + codec().heapBytes();
     }
 
@@ -200,12 +205,6 @@ abstract class H2Connection<S extends H2Stream> extends SweptHandler implements 
     @Override
     public void abort() {
         context().channel().close();
-    }
-
-    @Override
-    public boolean isBusy() {
-        return codec().connection().numActiveStreams() > 0
-                || !SendBuffer.isSent(context().channel());
     }
 
     // ---- what is sent

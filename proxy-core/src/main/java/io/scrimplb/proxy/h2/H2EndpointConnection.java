@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.h2;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ConnectTimeoutException;
 import io.netty.handler.codec.http2.Http2Connection;
@@ -14,6 +15,7 @@ import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.OutgoingRequest;
 import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.TcpKeepAlive;
 import io.scrimplb.proxy.upstream.ConnectionPools;
@@ -103,7 +105,7 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         }
         // Before it is ready, assume the usual number of streams, so that further connections are made in time.
         return settingsReceived
-                ? mayOpen()
+                ? takesStream()
                 : waiting.count() + (served() ? 1 : 0) < pool.expectedStreams(endpoint.state());
     }
 
@@ -112,8 +114,13 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return Math.max(1, Math.min(MAX_STREAMS, codec().connection().local().maxActiveStreams()));
     }
 
+    /** Heads have no flow control. So a connection whose socket is full takes no more, or they would pile up for all its clients. */
+    boolean takesStream() {
+        return mayOpen() && context().channel().isWritable();
+    }
+
     /** Whether a stream can be opened now. */
-    boolean mayOpen() {
+    private boolean mayOpen() {
         if (closing || !isOpen()) {
             return false;
         }
@@ -286,10 +293,25 @@ final class H2EndpointConnection extends H2Connection<H2EndpointStream> {
         return isBusy() ? 0 : super.heapBytes();
     }
 
-    /** Only heads can go beyond the water marks, if the endpoint reads nothing. */
     @Override
     public long heldBytes() {
-        return Math.max(0, LingeringClose.pendingBytes(context().channel()) - H2Limits.MAX_UNSENT_BYTES);
+        return isBusy() ? 0 : bufferBytes();
+    }
+
+    @Override
+    public boolean isBusy() {
+        return codec().connection().numActiveStreams() > 0;
+    }
+
+    /** Bytes of buffers that belong to no single stream. */
+    long bufferBytes() {
+        Channel channel = context().channel();
+        return LingeringClose.pendingBytes(channel) + HeldInput.of(channel) + codec().heldBytes();
+    }
+
+    /** The part of the connection's memory that counts for each open stream. */
+    long perStream(long bytes) {
+        return bytes / Math.max(1, codec().connection().numActiveStreams());
     }
 
     @Override

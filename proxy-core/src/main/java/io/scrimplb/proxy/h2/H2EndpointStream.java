@@ -14,6 +14,7 @@ import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.http.TrailerFields;
+import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HostSilence;
 import org.jspecify.annotations.Nullable;
 
@@ -116,7 +117,14 @@ final class H2EndpointStream implements EndpointStream, H2Stream {
     public long heldBytes() {
         StreamOutput to = output;
         StreamInput in = input;
-        return (to == null ? 0 : to.heldBytes()) + (in == null ? 0 : in.heldBytes());
+        return (to == null ? 0 : to.heldBytes())
+                + (in == null ? 0 : in.heldBytes())
+                + (closed ? 0 : connection.perStream(connection.bufferBytes()));
+    }
+
+    @Override
+    public long codecBytes() {
+        return connection.perStream(Footprint.HTTP2);
     }
 
     @Override

@@ -81,7 +81,7 @@ final class WaitingExchange implements Connecting {
         /** Begins as many exchanges as the connection has streams for, now that it is ready. */
         void beginAll(H2EndpointConnection on) {
             for (WaitingExchange next : takeAll()) {
-                if (on.mayOpen()) {
+                if (on.takesStream()) {
                     next.begin(on);
                 } else if (on.served()) {
                     elsewhere.accept(next);

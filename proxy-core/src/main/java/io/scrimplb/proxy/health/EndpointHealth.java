@@ -235,7 +235,7 @@ public final class EndpointHealth {
     }
 
     /**
-     * Whether the application there has stopped or is about to. Doubts and bad answers are not enough. Only this ends sessions.
+     * Whether the application there has stopped or is about to. Doubts and bad answers are not enough. This ends its sessions.
      *
      * @param nowNanos as {@link System#nanoTime()}
      */

@@ -69,13 +69,17 @@ public final class HeaderField {
             "wl-proxy-client-ip",
             "x-appengine-user-ip",
             "x-azure-clientip",
+            "x-azure-socketip",
             "x-client-ip",
             "x-cluster-client-ip",
             "x-envoy-external-address",
+            "x-forwarded",
             "x-original-forwarded-for",
             "x-originating-ip",
+            "x-proxyuser-ip",
             "x-remote-addr",
-            "x-remote-ip");
+            "x-remote-ip",
+            "x-true-ip");
 
     private HeaderField() {}
 

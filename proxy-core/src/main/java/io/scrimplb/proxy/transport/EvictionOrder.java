@@ -18,15 +18,19 @@ import org.jspecify.annotations.Nullable;
  * Chooses the connections of an event loop that are closed when memory is short. The client that holds most loses one, again and again
  * ("longest queue drop", Suter et al. 1998). Times are {@link System#nanoTime()}; not thread-safe.
  *
- * <p>An attacker with many addresses holds little with each. So unless one client dominates, stale connections of all clients go first.
- * Among a client's connections the stale ones go first too, then those with the largest product of bytes and time without progress.
+ * <p>An attacker with many addresses holds little with each. So unless one client dominates, connections without a request and stale ones
+ * go first, except those of clients that hold far less than the mean. Among a client's connections the stale ones go first, then those with
+ * the largest product of bytes and time without progress.
  */
 final class EvictionOrder {
     /** A client dominates if it has more than this part of what is held. */
     private static final int DOMINANT_PART = 4;
 
-    /** After this time without progress, buffers are stale, and so is a connection without a request. */
-    private static final long STALE_NANOS = TimeUnit.SECONDS.toNanos(1);
+    /** After this time without progress, a connection without a request is stale. */
+    private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** The same for the buffers of a request. A steady download shows no progress while the kernel sends what it has. */
+    private static final long STALLED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
     /** Bits of an IPv6 network of 64 bits that a site with a prefix of 48 bits can choose (RFC 6177). */
     private static final long SUBNET_BITS = 0xffff;
@@ -80,9 +84,11 @@ final class EvictionOrder {
             }
         }
         long dominantBytes = all / DOMINANT_PART;
+        long modestBytes = all / Math.max(1, clients.size()) / 2;
         PriorityQueue<Client> next =
                 new PriorityQueue<>(Comparator.<Client, Boolean>comparing(client -> client.bytes > dominantBytes)
-                        .thenComparing(client -> client.connections.element().stale)
+                        .thenComparing(client -> client.bytes >= modestBytes
+                                && client.connections.element().isExpendable())
                         .thenComparingLong(client -> client.bytes)
                         .reversed());
         next.addAll(clients.values());
@@ -128,6 +134,7 @@ final class EvictionOrder {
 
         long bytes;
         double byteMillis;
+        boolean busy;
         boolean stale;
 
         Entry(Swept holder, long nowNanos) {
@@ -148,16 +155,21 @@ final class EvictionOrder {
             }
         }
 
+        boolean isExpendable() {
+            return stale || !busy;
+        }
+
         void weigh(Area area, long nowNanos) {
             long stillNanos = nowNanos - progressNanos;
             if (area == Area.HEAP) {
                 bytes = holder.heapBytes();
-                stale = stillNanos >= STALE_NANOS && !holder.isBusy();
+
             } else {
                 bytes = holder.heldBytes();
                 stillNanos = Math.min(stillNanos, nowNanos - emptyNanos);
-                stale = stillNanos >= STALE_NANOS;
             }
+            busy = holder.isBusy();
+            stale = busy ? area == Area.BUFFERS && stillNanos >= STALLED_NANOS : stillNanos >= IDLE_NANOS;
             byteMillis = (double) bytes * (TimeUnit.NANOSECONDS.toMillis(stillNanos) + 1);
         }
     }

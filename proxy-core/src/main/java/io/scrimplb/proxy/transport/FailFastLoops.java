@@ -17,7 +17,7 @@ public final class FailFastLoops extends MultiThreadIoEventLoopGroup {
     }
 
     /** Reports an error that Netty would swallow. */
-    static void escalate(Error cause) {
+    public static void escalate(Error cause) {
         Thread thread = Thread.currentThread();
         thread.getUncaughtExceptionHandler().uncaughtException(thread, cause);
     }

@@ -60,6 +60,7 @@ public final class MemoryLedger {
     private long maxAllocatedBytes;
 
     private boolean auditing;
+    private int audits;
     private long throttledNanos;
     private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
 
@@ -85,6 +86,11 @@ public final class MemoryLedger {
      */
     public void charge(long bytes) {
         chargedBytes += bytes;
+    }
+
+    /** Number of audits so far. Each one has cancelled the charges before it. */
+    public int audits() {
+        return audits;
     }
 
     /** Evicts connections if the budget is used up, perhaps the caller's. To be called only while no exchange is being processed. */
@@ -125,6 +131,7 @@ public final class MemoryLedger {
     /** Counts what is held, and evicts if that is too much. */
     void audit(long nowNanos) {
         auditing = true;
+        audits++;
         try {
             if (nowNanos - throttledNanos > THROTTLE_NANOS) {
                 throttled.clear();
@@ -199,7 +206,7 @@ public final class MemoryLedger {
     private void evict(EvictionOrder.Victim victim, Area area, long nowNanos) {
         Swept holder = victim.holder();
         Channel channel = holder.clientChannel();
-        if (area == Area.HEAP && victim.dominant() && holder.isBusy()) {
+        if (area == Area.HEAP && victim.dominant() && holder.isBusy() && booked[area.ordinal()] > budget.share(area)) {
             throttled.add(EvictionOrder.clientOf(channel));
         }
         if (channel != null && nowNanos - loggedNanos >= LOG_INTERVAL_NANOS) {

@@ -337,11 +337,12 @@ public final class Attempt {
         if (busy) {
             // Only its backlog is full. The request tries it again, unless another endpoint is better.
             pick.allow(endpoint);
-        } else if (endpoint == session) {
-            pick.loseSession();
         }
         boolean blamed = !busy && (tls || ConnectFailures.blameEndpoint(cause));
         if (blamed) {
+            if (endpoint == session) {
+                pick.loseSession();
+            }
             endpoint.state().counters().failed(loop.index(), loop.now());
             learn(
                     endpoint,

@@ -103,6 +103,34 @@ final class MemoryLedgerTest {
     }
 
     @Test
+    void newUnfinishedHeadsOfManyClientsGoBeforeASlowDownload() {
+        Holder download = new Holder(ONE, Area.BUFFERS, 20);
+        Holder gone = new Holder(OTHER, Area.BUFFERS, 60);
+        loop.memory().audit(0);
+        gone.abort();
+        IntStream.range(0, 10).forEach(i -> new Holder("198.51.100." + i, Area.BUFFERS, 10).busy = false);
+
+        loop.memory().audit(3 * SECOND);
+
+        assertThat(download.closed).isFalse();
+        assertThat(budget.evicted()).isPositive();
+    }
+
+    @Test
+    void aModestClientKeepsItsIdleConnectionWhileSeveralHoldMuch() {
+        Holder idle = new Holder(ONE, Area.HEAP, 1);
+        idle.busy = false;
+        IntStream.range(0, 8).forEach(i -> new Holder("198.51.100." + i, Area.HEAP, 12));
+        loop.memory().audit(0);
+        new Holder(OTHER, Area.HEAP, 12);
+
+        loop.memory().audit(3 * SECOND);
+
+        assertThat(idle.closed).isFalse();
+        assertThat(budget.evicted()).isPositive();
+    }
+
+    @Test
     void aBurstIsStoppedWithoutASweep() {
         for (int i = 1; i <= 1_000; i++) {
             loop.memory().charge(5);
