@@ -73,7 +73,6 @@ public final class HeaderField {
             "x-client-ip",
             "x-cluster-client-ip",
             "x-envoy-external-address",
-            "x-forwarded",
             "x-original-forwarded-for",
             "x-originating-ip",
             "x-proxyuser-ip",
