@@ -40,7 +40,9 @@
     <bcrypt.version>0.10.2</bcrypt.version>
     <awssdk.version>2.57.8</awssdk.version>
     <s3proxy.version>4.1.0</s3proxy.version>
-    <uplot.version>1.6.30</uplot.version>
+    <preact.version>10.28.0</preact.version>
+    <htm.version>3.1.1</htm.version>
+    <axe-core.version>4.11.1</axe-core.version>
     <selenium.version>4.53.0</selenium.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <junit.version>6.1.3</junit.version>
@@ -140,8 +142,25 @@
       </dependency>
       <dependency>
         <groupId>org.webjars.npm</groupId>
-        <artifactId>uplot</artifactId>
-        <version>${uplot.version}</version>
+        <artifactId>preact</artifactId>
+        <version>${preact.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.mvnpm</groupId>
+        <artifactId>htm</artifactId>
+        <version>${htm.version}</version>
+      </dependency>
+      <!-- For tests: only its script axe.min.js, which checks a page for barriers. -->
+      <dependency>
+        <groupId>com.deque.html.axe-core</groupId>
+        <artifactId>selenium</artifactId>
+        <version>${axe-core.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <dependency>
         <groupId>org.seleniumhq.selenium</groupId>

@@ -109,7 +109,11 @@
     </dependency>
     <dependency>
       <groupId>org.webjars.npm</groupId>
-      <artifactId>uplot</artifactId>
+      <artifactId>preact</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.mvnpm</groupId>
+      <artifactId>htm</artifactId>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
@@ -128,6 +132,11 @@
     <dependency>
       <groupId>org.seleniumhq.selenium</groupId>
       <artifactId>selenium-chrome-driver</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>com.deque.html.axe-core</groupId>
+      <artifactId>selenium</artifactId>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -232,11 +241,18 @@
                   </includes>
                 </filter>
                 <filter>
-                  <!-- The console needs one script and its style. -->
-                  <artifact>org.webjars.npm:uplot</artifact>
+                  <!-- The console needs three scripts. -->
+                  <artifact>org.webjars.npm:preact</artifact>
                   <includes>
-                    <include>META-INF/resources/webjars/uplot/*/dist/uPlot.iife.min.js</include>
-                    <include>META-INF/resources/webjars/uplot/*/dist/uPlot.min.css</include>
+                    <include>META-INF/resources/webjars/preact/*/dist/preact.umd.js</include>
+                    <include>META-INF/resources/webjars/preact/*/hooks/dist/hooks.umd.js</include>
+                    <include>META-INF/resources/webjars/preact/*/LICENSE</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>org.mvnpm:htm</artifact>
+                  <includes>
+                    <include>META-INF/resources/_static/htm/*/dist/htm.umd.js</include>
                   </includes>
                 </filter>
                 <filter>

@@ -15,7 +15,8 @@ import java.util.Map;
  */
 public final class ConsoleFiles {
     static final String PAGE = "index.html";
-    private static final String CHARTS = "/META-INF/resources/webjars/uplot/1.6.30/dist/";
+    private static final String PREACT = "/META-INF/resources/webjars/preact/10.28.0/";
+    private static final String HTM = "/META-INF/resources/_static/htm/3.1.1/";
 
     /** Only files and requests of this address. No inline script or style, no frame, no base address. */
     private static final String POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self';"
@@ -28,23 +29,25 @@ public final class ConsoleFiles {
     static final Map<String, ConsoleFile> FILES = Map.ofEntries(
             script("main.js"),
             script("api.js"),
-            script("fleet.js"),
-            script("page.js"),
-            script("trouble.js"),
+            script("format.js"),
+            script("ui.js"),
             script("changes.js"),
             script("actions.js"),
-            script("applications.js"),
-            script("panel.js"),
-            script("versions.js"),
             script("overview.js"),
+            script("application.js"),
+            script("editor.js"),
+            script("settings.js"),
+            script("machines.js"),
+            script("requests.js"),
             script("events.js"),
-            script("flow.js"),
+            script("lists.js"),
             script("charts.js"),
-            script("start.js"),
+            script("flow.js"),
             Map.entry("console.css", new ConsoleFile(STYLE, "console.css")),
             Map.entry("icon.svg", new ConsoleFile("image/svg+xml", "icon.svg")),
-            Map.entry("uplot.js", new ConsoleFile(SCRIPT, CHARTS + "uPlot.iife.min.js")),
-            Map.entry("uplot.css", new ConsoleFile(STYLE, CHARTS + "uPlot.min.css")));
+            Map.entry("preact.js", new ConsoleFile(SCRIPT, PREACT + "dist/preact.umd.js")),
+            Map.entry("hooks.js", new ConsoleFile(SCRIPT, PREACT + "hooks/dist/hooks.umd.js")),
+            Map.entry("htm.js", new ConsoleFile(SCRIPT, HTM + "dist/htm.umd.js")));
 
     private ConsoleFiles() {}
 

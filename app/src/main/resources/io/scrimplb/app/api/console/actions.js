@@ -1,171 +1,160 @@
-// What an operator can do. Each of these is a change of one document of the shared configuration.
-import { send } from './api.js';
-import { ask, preview } from './changes.js';
-import { fleet, host, machine } from './fleet.js';
-import { el, list, localTimes, plural } from './page.js';
-import { certificate, isFit, label, serves, settings } from './trouble.js';
+// The dialogs in which an operator changes one thing.
+import { applicationPath, read, readDocument, send } from './api.js';
+import { ask, change } from './changes.js';
+import { list, plural } from './format.js';
+import { Field, html, notify, Select } from './ui.js';
 
-const field = (text, name, more = {}) => el('label', {}, el('span', {}, text), el('input', { name, autocomplete: 'off', spellcheck: 'false', ...more }));
-const choice = (text, name, options, chosen) => el('label', {}, el('span', {}, text),
-  el('select', { name }, ...options.map(([value, shown]) => el('option', { value, selected: value === chosen ? '' : null }, shown))));
-const ofEndpoint = (app, endpoint, values) => ({ document: `applications/${app.name}`, body: { endpoints: { [endpoint.address]: values } } });
+const ofEndpoint = (application, endpoint, values) => ({ document: `applications/${application}`, body: { endpoints: { [endpoint.address]: values } } });
+const verb = state => state === 'disabled' ? 'Disable' : 'Drain';
 
-/** The applications of a machine that would be left without an endpoint. */
-export function needing(member) {
-  return fleet.applications.filter(app => app.endpoints.some(one => one.member === member && isFit(one))
-    && !app.endpoints.some(one => one.member !== member && isFit(one))).map(app => app.name);
-}
-
-/** Whether a machine can go without harm to clients, in words. */
-export function safety(member) {
-  const alone = needing(member);
-  if (alone.length) return `Not safe now: ${list(alone)} ${alone.length > 1 ? 'run' : 'runs'} nowhere else.`;
-  const failing = fleet.applications.filter(app => app.endpoints.some(one => one.member === member && serves(one))
-    && !app.endpoints.some(one => one.member !== member && serves(one))).map(app => app.name);
-  return failing.length ? `Not safe now: ${list(failing)} ${failing.length > 1 ? 'fail' : 'fails'} requests on the other machines.`
-    : 'Safe now: other machines take its requests. It finishes what it is working on.';
-}
-
-/** Takes an endpoint out of service, alone or with everything on its machine. */
-export function drain(app, endpoint) {
-  const name = machine(endpoint.member), shared = fleet.applications.filter(one => one.endpoints.some(e => e.member === endpoint.member)).length;
-  preview({
-    title: `Take ${label(endpoint)} out of service?`,
-    text: `It finishes what it is working on: ${plural(endpoint['in-flight'], 'request')} now.`,
-    fields: [
-      name && shared > 1 ? choice('What', 'scope', [['one', `Only ${app.name}`], ['all', `All ${shared} applications on ${name}`]]) : null,
-      choice('For how long', 'state', [['draining', 'A while: health checks go on (drain)'], ['disabled', 'Longer: no health checks either (disable)']]),
-    ].filter(Boolean),
-    action: 'Take out of service',
-    change: ({ scope, state }) => scope === 'all' ? ofMachine(endpoint.member, state)
-      : { ...ofEndpoint(app, endpoint, { state }), comment: `${state === 'disabled' ? 'Disable' : 'Drain'} ${label(endpoint)} for ${app.name}` },
-  });
-}
-
-const ofMachine = (member, state) => ({ document: `members/${host(member)}`, method: 'PUT', body: { state },
-  comment: `${state === 'disabled' ? 'Disable' : 'Drain'} ${machine(member)}` });
-
-export function drainMachine(member) {
-  const name = machine(member);
-  preview({
-    title: `Take ${name} out of service?`,
-    text: safety(member),
-    fields: [choice('For how long', 'state', [['draining', 'A while: health checks go on (drain)'], ['disabled', 'Longer: no health checks either (disable)']])],
-    action: `Take ${name} out of service`,
-    change: ({ state }) => ofMachine(member, state),
-  });
-}
-
-const isOut = ({ state }) => state === 'draining' || state === 'disabled';
-
-/** Whether an operator took the whole machine out of service. */
-export const machineOut = member => {
-  const set = fleet.documents.get(`members/${host(member)}`);
-  if (!set || set.deleted) return false;
-  // The document may be empty. Viewers cannot read it, but they see the endpoints.
-  const endpoints = fleet.applications.flatMap(app => app.endpoints.filter(one => one.member === member));
-  return isOut(set.content ?? {}) || endpoints.length > 0 && endpoints.every(isOut);
+const outOfService = {
+  initial: { state: 'draining' },
+  fields: field => html`<${Select} label="For how long" ...${field('state')}
+    options=${[['draining', 'A while: health checks go on (drain)'], ['disabled', 'Longer: no health checks either (disable)']]} />`,
+  action: 'Take out of service',
 };
 
-export function enableMachine(member) {
-  const name = machine(member);
-  preview({ title: `Put ${name} back into service?`, action: `Put ${name} back`,
-    change: () => ({ document: `members/${host(member)}`, method: 'DELETE', comment: `Put ${name} back` }) });
+/** For an action that has to read something before it can ask. */
+const reading = action => (...values) => action(...values).catch(error => notify(error.message));
+
+export function drain(application, endpoint) {
+  change({
+    ...outOfService,
+    title: `Take ${endpoint.label} out of service?`,
+    text: `It finishes what it is working on: ${plural(endpoint['in-flight'], 'request')} now.`,
+    step: ({ state }) => ({ ...ofEndpoint(application, endpoint, { state }), comment: `${verb(state)} ${endpoint.label} for ${application}` }),
+  });
 }
 
-export function enable(app, endpoint) {
-  if (settings(app).endpoints?.[endpoint.address]?.state || !machineOut(endpoint.member)) {
-    preview({ title: `Put ${label(endpoint)} back into service?`, action: 'Put back',
-      change: () => ({ ...ofEndpoint(app, endpoint, { state: null }), comment: `Put ${label(endpoint)} back for ${app.name}` }) });
-  } else {
-    enableMachine(endpoint.member);
-  }
-}
+/** Drains the endpoint that a problem blames. */
+export const drainAt = reading(async (application, address) => {
+  const endpoint = (await read(applicationPath(application))).endpoints.find(one => one.address === address);
+  if (!endpoint) throw new Error('this endpoint is gone');
+  drain(application, endpoint);
+});
 
-export function weigh(app, endpoint) {
-  preview({
-    title: `Weight of ${label(endpoint)}`,
+/** Puts an endpoint back, or its machine if that was taken out as a whole. */
+export const enable = reading(async (application, endpoint) => {
+  const machine = (await read('machines')).machines.find(one => one.member === endpoint.member && one.service !== 'enabled');
+  const own = (await readDocument(`applications/${application}`)).content?.endpoints?.[endpoint.address]?.state;
+  if (machine && !own) return enableMachine(machine);
+  return change({
+    title: `Put ${endpoint.label} back into service?`, action: 'Put back',
+    step: () => ({ ...ofEndpoint(application, endpoint, { state: null }), comment: `Put ${endpoint.label} back for ${application}` }),
+  });
+});
+
+export function weigh(application, endpoint) {
+  change({
+    title: `Weight of ${endpoint.label}`,
     text: 'An endpoint with weight 50 gets half as many requests as one with 100.',
-    fields: [field('Weight', 'weight', { type: 'number', min: 0, max: 1000, required: '', value: endpoint.weight })],
+    initial: { weight: String(endpoint.weight) },
+    fields: field => html`<${Field} label="Weight" type="number" min="0" max="1000" required ...${field('weight')} />`,
     action: 'Set weight',
-    change: ({ weight }) => ({ ...ofEndpoint(app, endpoint, { weight: Number(weight) }), comment: `Weight ${weight} for ${label(endpoint)} of ${app.name}` }),
+    step: ({ weight }) => ({
+      ...ofEndpoint(application, endpoint, { weight: Number(weight) }), comment: `Weight ${weight} for ${endpoint.label} of ${application}`,
+    }),
+  });
+}
+
+/** @param problems those of the cluster. An application that is in trouble may need this machine even if it has other endpoints */
+export function drainMachine(machine, problems) {
+  const troubled = (machine.applications ?? []).filter(name => problems.some(problem => problem.object === `application ${name}`));
+  change({
+    ...outOfService,
+    title: `Take ${machine.name} out of service?`,
+    text: `Its applications finish what they are working on.${troubled.length ? ` First look at the problems of ${list(troubled)}.` : ''}`,
+    step: ({ state }) => ({ document: `members/${machine.host}`, method: 'PUT', body: { state }, comment: `${verb(state)} ${machine.name}` }),
+  });
+}
+
+export function enableMachine(machine) {
+  change({
+    title: `Put ${machine.name} back into service?`, action: 'Put back',
+    step: () => ({ document: `members/${machine.host}`, method: 'DELETE', comment: `Put ${machine.name} back` }),
   });
 }
 
 const POLICIES = [
-  ['p2c', 'the better of two (p2c)'], ['round-robin', 'one after the other (round-robin)'], ['least-connections', 'the one with the fewest requests (least-connections)'],
-  ['latency', 'the quickest (latency)'], ['hash', 'the same one for the same client (hash)'], ['sticky', 'the one of the first visit, by a cookie (sticky)'], ['random', 'any (random)'],
+  ['own', 'what the application asks for'],
+  ['p2c', 'the better of two (p2c)'],
+  ['round-robin', 'one after the other (round-robin)'],
+  ['least-connections', 'the one with the fewest requests (least-connections)'],
+  ['latency', 'the quickest (latency)'],
+  ['hash', 'the same one for the same client (hash)'],
+  ['sticky', 'the one of the first visit, by a cookie (sticky)'],
+  ['random', 'any (random)'],
 ];
 
-export function balance(app) {
-  const now = settings(app).balance;
-  preview({
-    title: `Balancing of ${app.name}`,
+export const balance = reading(async application => {
+  const document = `applications/${application}`, now = (await readDocument(document)).content?.balance;
+  change({
+    title: `Balancing of ${application}`,
     text: 'Requests that run stay where they are.',
-    fields: [choice('Each request goes to', 'balance', [['', 'what the application asks for'], ...POLICIES], typeof now === 'string' ? now : now?.policy ?? '')],
+    initial: { policy: typeof now === 'string' ? now : now?.policy ?? 'own' },
+    fields: field => html`<${Select} label="Each request goes to" options=${POLICIES} ...${field('policy')} />`,
     action: 'Change balancing',
-    change: values => ({ document: `applications/${app.name}`, body: { balance: values.balance || null }, comment: `Balancing of ${app.name}: ${values.balance || 'its own'}` }),
+    step: ({ policy }) => ({ document, body: { balance: policy === 'own' ? null : policy }, comment: `Balancing of ${application}: ${policy}` }),
   });
-}
+});
 
-export function close(app) {
-  preview({
-    title: `Close ${app.name} for maintenance?`,
+export function startMaintenance(application) {
+  change({
+    title: `Close ${application} for maintenance?`,
     text: 'Clients see your message instead of the application.',
-    fields: [field('Message', 'message', { value: 'We are back in a few minutes.', required: '' }), choice('Ends', 'minutes', [['30', 'in 30 minutes'], ['120', 'in 2 hours'], ['', 'when somebody ends it']])],
+    initial: { message: 'We are back in a few minutes.', minutes: '30' },
+    fields: field => html`
+      <${Field} label="Message" required ...${field('message')} />
+      <${Select} label="Ends" options=${[['30', 'in 30 minutes'], ['120', 'in 2 hours'], ['never', 'when somebody ends it']]} ...${field('minutes')} />`,
     action: 'Start maintenance',
-    change: ({ message, minutes }) => ({ document: `applications/${app.name}`, comment: `Maintenance of ${app.name}`,
-      body: { maintenance: { message, until: minutes ? new Date(Date.now() + minutes * 60e3).toISOString() : null } } }),
+    step: ({ message, minutes }) => ({
+      document: `applications/${application}`, comment: `Maintenance of ${application}`,
+      body: { maintenance: { message, until: minutes === 'never' ? null : new Date(Date.now() + minutes * 60e3).toISOString() } },
+    }),
   });
 }
 
-export function open(app) {
-  preview({ title: `End the maintenance of ${app.name}?`, action: 'End maintenance',
-    change: () => ({ document: `applications/${app.name}`, body: { maintenance: null }, comment: `End maintenance of ${app.name}` }) });
+export function endMaintenance(application) {
+  change({
+    title: `End the maintenance of ${application}?`, action: 'End maintenance',
+    step: () => ({ document: `applications/${application}`, body: { maintenance: null }, comment: `End maintenance of ${application}` }),
+  });
 }
 
-/** Whether a load balancer orders the certificate of an application by itself. */
-export const isAutomatic = app => certificate(app)?.source === 'acme';
+/** The decisions about a version, by their names in the API: the text of the button, and what follows. */
+export const DECISIONS = {
+  promote: ['Promote', 'It gets all requests from now on.'],
+  hold: ['Hold', 'It gets no more clients than a canary has now, and nothing moves by itself.'],
+  'roll-back': ['Roll back', 'It gets no requests until you promote or resume it.'],
+  resume: ['Resume', 'The settings of the application decide again.'],
+};
+
+export function decideVersion(application, version, decision) {
+  const [action, text] = DECISIONS[decision], comment = `${action} ${version || 'the one without a version'} of ${application}`;
+  change({
+    title: `${comment}?`, text, action,
+    step: () => ({ method: 'POST', path: `${applicationPath(application)}/${decision}`, query: { version: [version] }, comment }),
+  });
+}
 
 /** Orders a certificate before its time, or tries a failed order again. The load balancer keeps to the limits of the authority. */
-export function renew(app) {
-  const { name, days, problem } = certificate(app);
-  const ends = days < 0 ? 'It has expired' : `It ends in ${plural(days, 'day')}`, again = 'The load balancer also tries again by itself.';
+export function renew({ name, problem, 'not-after': end }) {
   ask({
-    title: days == null ? `Order the certificate of ${name} now?` : `Renew the certificate of ${name} now?`,
-    text: days == null ? again : problem ? `${ends}. ${again}` : `${ends}, and is renewed in time by itself. The old one stays in use until the new one is there.`,
-    action: days == null ? 'Order now' : 'Renew now',
-    act: async () => localTimes((await (await send('POST', `certificates/${encodeURIComponent(name)}/renew`)).json()).message),
+    title: `${end ? 'Renew' : 'Order'} the certificate of ${name} now?`,
+    text: problem || !end ? 'The load balancer also tries again by itself.'
+      : 'The load balancer renews it in time by itself. The old one stays in use until the new one is there.',
+    action: end ? 'Renew now' : 'Order now',
+    act: async () => (await send('POST', `certificates/${encodeURIComponent(name)}/renew`)).message,
   });
 }
 
-const words = text => text.split(/[\s,]+/).filter(Boolean);
-
-/** An application on machines without a backend. */
-export function addApplication() {
-  preview({
-    title: 'Add an application',
-    text: 'For machines without a backend. Those with one announce their applications themselves.',
-    fields: [field('Name', 'name', { required: '', pattern: '[^/]+', value: 'legacy' }), field('Addresses', 'addresses', { required: '', placeholder: '10.0.0.20:8080, 10.0.0.21:8080' }), field('Domains', 'domains', { placeholder: 'old.example.com' })],
-    action: 'Add application',
-    change: ({ name, addresses, domains }) => ({ document: `static-backends/${name || 'legacy'}`, method: 'PUT', comment: `Add ${name}`,
-      body: { addresses: words(addresses), ...(domains.trim() ? { domains: words(domains) } : {}) } }),
+/** @param text what follows from it */
+export function revoke({ id, name }, text) {
+  ask({
+    title: `Revoke ${name || id}?`, text: `${text} You cannot undo this.`, action: 'Revoke', danger: true,
+    act: async () => {
+      const answer = await send('POST', 'revocations', { name: id || name });
+      return `Revoked ${answer.revoked}${answer.rotated ? ' and changed the secret of the cluster' : ''}: ${answer.message}`;
+    },
   });
-}
-
-export const isAdded = app => Boolean(fleet.documents.get(`static-backends/${app.name}`)?.deleted === false);
-
-/** The addresses of an application that somebody added here. */
-export function addresses(app) {
-  preview({
-    title: `Addresses of ${app.name}`,
-    fields: [field('Addresses', 'addresses', { required: '', value: app.endpoints.map(one => one.address).join(', ') })],
-    action: 'Change addresses',
-    change: values => ({ document: `static-backends/${app.name}`, body: { addresses: words(values.addresses) }, comment: `Addresses of ${app.name}` }),
-  });
-}
-
-export function remove(app) {
-  preview({ title: `Remove ${app.name}?`, action: `Remove ${app.name}`,
-    change: () => ({ document: `static-backends/${app.name}`, method: 'DELETE', comment: `Remove ${app.name}` }) });
 }

@@ -1,69 +1,71 @@
-// Requests to the admin API. The token is asked for when the API wants one, and forgotten with the tab.
-import { $, put } from './page.js';
-
-const KEY = 'scrimp-token';
+// Requests to the admin API, and the token that they carry.
 const API = '/api/v1/';
+const TOKEN = 'scrimp-token';
+const TIMEOUT = 20000; // ms
 
 export class ApiError extends Error {
+  /** @param status 0 if there was no answer */
   constructor(status, message) {
     super(message);
     this.status = status;
   }
 }
 
-let answer = null; // one question for all requests that need a token
+/** Tells the page that everything should be read again. */
+export const refresh = () => dispatchEvent(new Event('refresh'));
 
-/** Asks for a token and keeps it. */
-function signIn(why) {
-  answer ??= new Promise(resolve => {
-    const dialog = $('sign-in');
-    put($('refused'), why);
-    $('token').value = '';
-    dialog.oncancel = event => event.preventDefault(); // without a token there is nothing to see
-    dialog.onclose = () => {
-      // fetch refuses a header with other characters, and would never get to ask again.
-      sessionStorage.setItem(KEY, $('token').value.replace(/[^ -~\xa0-\xff]/g, '').trim());
-      $('token').value = '';
-      answer = null;
-      resolve();
-    };
-    dialog.showModal();
-  });
-  return answer;
+/** Keeps a token. That of a session outlasts the tab, because it expires. A typed one may never expire, so it ends with the tab. */
+export function keepToken(token, isSession) {
+  forgetToken();
+  // fetch refuses a header with other characters.
+  (isSession ? localStorage : sessionStorage).setItem(TOKEN, token.replace(/[^ -~]/g, '').trim());
 }
 
-/** Sends a request and returns the response if its status is 2xx. */
-export async function send(method, path, { body, match, accept, signal } = {}) {
-  for (;;) {
-    const token = sessionStorage.getItem(KEY), headers = {};
-    if (token) headers.Authorization = `Bearer ${token}`;
-    if (match) headers['If-Match'] = match;
-    if (accept) headers.Accept = accept;
-    const response = await fetch(API + path, {
-      method, headers, signal, cache: 'no-store', body: body === undefined ? undefined : JSON.stringify(body),
+export function forgetToken() {
+  sessionStorage.removeItem(TOKEN);
+  localStorage.removeItem(TOKEN);
+}
+
+/** A path with the parameters that have a value. */
+export function withQuery(path, parameters) {
+  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value != null && value !== '' && value !== false));
+  return `${query}` ? `${path}?${query}` : path;
+}
+
+async function request(method, path, body, revision) {
+  const token = sessionStorage.getItem(TOKEN) ?? localStorage.getItem(TOKEN);
+  const headers = { ...token && { Authorization: `Bearer ${token}` }, ...revision && { 'If-Match': revision } };
+  let response, text;
+  try {
+    response = await fetch(API + path, {
+      method, headers, cache: 'no-store', body: body && JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT),
     });
-    if (response.ok) return response;
-    const text = (await response.text()).trim();
-    if (response.status !== 401) throw new ApiError(response.status, text || `status ${response.status}`);
-    // Another request may have got a new token in the meantime.
-    if (sessionStorage.getItem(KEY) === token) await signIn(token ? text : '');
+    text = (await response.text()).trim();
+  } catch {
+    throw new ApiError(0, 'the load balancer does not answer');
   }
+  if (response.status === 401 && path !== 'session') dispatchEvent(new Event('signed-out'));
+  if (!response.ok) throw new ApiError(response.status, text || `status ${response.status}`);
+  const isJson = response.headers.get('Content-Type')?.includes('json');
+  return { content: isJson ? JSON.parse(text) : { message: text }, revision: response.headers.get('ETag') };
 }
 
-export const read = async (path, signal) => (await send('GET', path, { signal })).json();
+/**
+ * Sends a request and returns the answer. Throws an ApiError unless the status is 2xx.
+ *
+ * @param revision of a document; the request fails with 412 if it has another one by now
+ */
+export const send = async (method, path, body, revision) => (await request(method, path, body, revision)).content;
 
-/** Follows the events of the cluster until it fails. An EventSource could not send the token. */
-export async function listen(signal, heard) {
-  const response = await send('GET', 'events', { accept: 'text/event-stream', signal });
-  const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
-  for (let text = ''; ;) {
-    const { done, value } = await reader.read();
-    if (done) return;
-    const parts = (text + value).split('\n\n');
-    text = parts.pop();
-    for (const part of parts) {
-      const data = part.split('\n').filter(line => line.startsWith('data:')).map(line => line.slice(5)).join('\n');
-      if (data) heard(JSON.parse(data));
-    }
-  }
-}
+export const read = path => send('GET', path);
+
+/** The same, with null for what does not exist. */
+export const find = path => read(path).catch(error => error.status === 404 ? null : Promise.reject(error));
+
+export const applicationPath = name => `applications/${encodeURIComponent(name)}`;
+
+export const documentPath = name => `config/${name.split('/').map(encodeURIComponent).join('/')}`;
+
+/** A document of the shared configuration with its revision. It has no content if it does not exist. */
+export const readDocument = name => request('GET', documentPath(name))
+  .catch(error => error.status === 404 ? { revision: '"none"' } : Promise.reject(error));

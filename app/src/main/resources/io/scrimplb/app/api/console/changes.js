@@ -1,163 +1,155 @@
-// Every change shows its effect before it is made, and can be undone after.
-import { ApiError, read, send } from './api.js';
-import { documentPath, refresh } from './fleet.js';
-import { $, button, el, localTimes, put, say } from './page.js';
+// Every change shows its effect before it is made. A change of a document can be undone after.
+//
+// A change is a list of steps. Each is a request {method, path, body, query}, or has the name of a document in place of the path.
+import { documentPath, readDocument, refresh, send, withQuery } from './api.js';
+import { localTimes } from './format.js';
+import { Failure, html, notify, openDialog, useEffect, useFields, useRef, useState } from './ui.js';
 
-const SHOWN = 20000; // ms; "What changed" keeps the undo
+const TYPING = 350; // ms without a key before the effect is asked for
 
-/** The current revision of a document, so that nobody overwrites what somebody else changed in the meantime. */
-async function revision(name) {
-  try {
-    return (await send('GET', documentPath(name))).headers.get('ETag');
-  } catch (error) {
-    if (!(error instanceof ApiError) || error.status !== 404) throw error;
-    return await lastRevision(name);
-  }
-}
-
-/** Of a document that was deleted, or does not exist. */
-async function lastRevision(name) {
-  const known = await read(`${documentPath(name)}/revisions`).catch(() => null);
-  return `"${known?.revisions.find(one => one.state === 'current')?.revision ?? 'none'}"`;
-}
-
-const query = (comment, more = {}) => new URLSearchParams({ comment, ...more });
+const request = ({ method = 'PATCH', document, path = documentPath(document), body, query, revision }, more) =>
+  send(method, withQuery(path, { ...query, ...more }), body, revision);
 
 /**
- * Asks before a change, and shows what it will do for each input.
+ * What a change would do. Returns {steps, effects, losses} or {error}, with current false while that is about older input.
  *
- * change(values) returns {document, method, act, body, comment}; values are those of the fields, by name, and act is what
- * follows the document in the path.
+ * @param plan gives the steps, or a promise of them; null while the input is incomplete
+ * @param input a text that changes whenever the steps would
  */
-export function preview({ title, text, fields = [], action, change }) {
-  const effect = el('ul', { class: 'effect', 'aria-live': 'polite', 'aria-label': 'Effect' }), failure = el('p', { class: 'bad', role: 'alert' });
-  const confirm = el('button', { class: 'main', disabled: '' }, action);
-  const form = el('form', { method: 'dialog' }, el('h2', { id: 'ask' }, title), text ? say(el('p'), text) : null, ...fields, effect, failure,
-    el('div', { class: 'do' }, confirm, button('Cancel', () => dialog.close())));
-  const dialog = el('dialog', { 'aria-labelledby': 'ask' }, form);
-  let match, name, asked = 0, timer;
-
-  async function show() {
-    const turn = ++asked, wanted = change(Object.fromEntries(new FormData(form)));
-    try {
-      if (name !== wanted.document) {
-        match = await revision(wanted.document);
-        name = wanted.document;
+export function usePreview(plan, input) {
+  const [preview, setPreview] = useState({});
+  useEffect(() => {
+    let wanted = true;
+    const show = found => wanted && setPreview({ ...found, input });
+    const timer = setTimeout(async () => {
+      try {
+        const steps = plan && await plan(), effects = [], losses = [];
+        for (const step of steps ?? []) {
+          const answer = await request(step, { 'dry-run': true });
+          losses.push(...answer['takes-away'] ?? []);
+          effects.push(...answer.effects.filter(line => !losses.includes(line)));
+        }
+        show({ steps, effects, losses });
+      } catch (error) {
+        show({ error });
       }
-      const answer = await (await send(wanted.method ?? 'PATCH', `${documentPath(wanted.document)}${wanted.act ?? ''}?${query('', { 'dry-run': true })}`, { body: wanted.body })).json();
-      if (turn !== asked) return;
-      effect.replaceChildren(...(answer.effects.length ? answer.effects : ['Nothing changes.'])
-        .map(line => el('li', { class: /gets? 503|no endpoint/.test(line) ? 'bad' : '' }, localTimes(line))));
-      put(failure, '');
-      confirm.disabled = false;
-    } catch (error) {
-      if (turn !== asked) return;
-      effect.replaceChildren();
-      put(failure, error.message);
-      confirm.disabled = true;
-    }
-  }
-
-  form.addEventListener('input', () => {
-    confirm.disabled = true;
-    clearTimeout(timer);
-    timer = setTimeout(show, 250);
-  });
-  form.addEventListener('submit', async event => {
-    event.preventDefault();
-    if (confirm.disabled) return;
-    confirm.disabled = true;
-    const wanted = change(Object.fromEntries(new FormData(form)));
-    try {
-      await apply(wanted, match);
-      dialog.close();
-    } catch (error) {
-      name = undefined; // a second try is about what is there now
-      await show();
-      put(failure, error.status === 412 ? `${error.message}. Look at the effect again before you go on.` : error.message);
-    }
-  });
-  dialog.addEventListener('close', () => dialog.remove());
-  document.body.append(dialog);
-  dialog.showModal();
-  show();
+    }, 'input' in preview ? TYPING : 0);
+    return () => {
+      wanted = false;
+      clearTimeout(timer);
+    };
+  }, [input]);
+  return { ...preview, current: preview.input === input };
 }
 
-/** Asks before something that is not part of the shared configuration. act returns what was done, as a sentence without a full stop.
- * effects, if given, returns what it will do, one line each. */
-export function ask({ title, text, action, act, effects }) {
-  const failure = el('p', { class: 'bad', role: 'alert' }), confirm = el('button', { class: 'main' }, action);
-  const effect = effects ? el('ul', { class: 'effect', 'aria-live': 'polite', 'aria-label': 'Effect' }) : null;
-  if (effects) {
-    confirm.disabled = true;
-    effects().then(lines => {
-      effect.replaceChildren(...(lines.length ? lines : ['Nothing changes.']).map(line => el('li', {}, line)));
-      confirm.disabled = false;
-    }, error => put(failure, error.message));
-  }
-  const form = el('form', { method: 'dialog' }, el('h2', { id: 'ask' }, title), say(el('p'), text), effect, failure,
-    el('div', { class: 'do' }, confirm, button('Cancel', () => dialog.close())));
-  const dialog = el('dialog', { 'aria-labelledby': 'ask' }, form);
-  form.addEventListener('submit', async event => {
-    event.preventDefault();
-    confirm.disabled = true;
-    try {
-      const what = await act();
-      dialog.close();
-      done(`${what[0].toUpperCase()}${what.slice(1)}.`);
-    } catch (error) {
-      put(failure, localTimes(error.message));
-      confirm.disabled = false;
-    }
-  });
-  dialog.addEventListener('close', () => dialog.remove());
-  document.body.append(dialog);
-  dialog.showModal();
+export function Effects({ preview: { steps, effects, losses, error, current }, none = 'Nothing changes.' }) {
+  return html`
+    <div class="effects ${current ? '' : 'stale'}" aria-live="polite">
+      <${Failure} error=${error} />
+      ${steps && losses.length > 0 && html`
+        <div class="losses"><strong>This takes something away</strong><ul>${losses.map(line => html`<li>${localTimes(line)}</li>`)}</ul></div>`}
+      ${steps && effects.length > 0 && html`<ul>${effects.map(line => html`<li>${localTimes(line)}</li>`)}</ul>`}
+      ${steps && !effects.length && !losses.length && html`<p class="dim">${none}</p>`}
+    </div>`;
 }
 
-async function apply({ document: name, method = 'PATCH', act = '', body, comment }, match) {
-  const answer = await (await send(method, `${documentPath(name)}${act}?${query(comment)}`, { body, match })).json();
-  done(`${comment}: ${answer.message}.`, () => undo(name, answer.revision, comment));
-  await refresh().catch(() => {}); // the page reads again anyway
-  dispatchEvent(new Event('fleet-changed'));
-}
-
-/** Shows what it means to take back the last change of a document, and does it. */
-export function askUndo(name, text) {
-  preview({ title: 'Undo this change?', text, action: 'Undo', change: () => ({ document: name, method: 'POST', act: '/revert', comment: `Undo: ${text}` }) });
-}
-
-/** Takes back a change that was just made; fails if there is a newer one. */
-async function undo(name, revisionId, what) {
+/** Makes the change that a preview has shown. The load balancer refuses it if it takes a route away and the preview did not say so. */
+export async function save({ steps, losses }, comment) {
+  const answers = [];
   try {
-    const answer = await (await send('POST', `${documentPath(name)}/revert?${query(`Undo: ${what}`)}`, { match: `"${revisionId}"` })).json();
-    done(`Undone: ${what}: ${answer.message}.`);
-    await refresh().catch(() => {});
-    dispatchEvent(new Event('fleet-changed'));
-  } catch (error) {
-    done(`Not undone: ${error.message}`);
+    for (const step of steps) answers.push(await request(step, { comment: step.document && comment, confirm: losses.length > 0 }));
+  } finally {
+    refresh();
   }
+  const { message } = answers.at(-1), { document } = steps[0];
+  notify(message ? `${comment}: ${message}` : `${comment}: done`,
+    steps.length === 1 && document ? () => undo(document, comment, answers[0].revision) : null);
 }
 
-/** Decides which of two changes of a document holds. */
-export async function decide(name, conflict, keep) {
-  const path = keep ? `${documentPath(name)}/conflicts/${conflict}` : `${documentPath(name)}/revert?revision=${conflict}`;
-  try {
-    const answer = await (await send(keep ? 'DELETE' : 'POST', path)).json();
-    done(`Decided: ${answer.message}.`);
-    await refresh().catch(() => {});
-    dispatchEvent(new Event('fleet-changed'));
-  } catch (error) {
-    done(`Not decided: ${error.message}`);
+/** Asks whether to take back a revision of a document. That fails if the document has a newer one. */
+export function undo(document, what, revision) {
+  change({
+    title: 'Undo this change?', text: what, action: 'Undo',
+    step: () => ({ document, method: 'POST', path: `${documentPath(document)}/revert`, revision: `"${revision}"`, comment: `Undo: ${what}` }),
+  });
+}
+
+function ChangeForm({ text, initial = {}, fields, action, step, onDone, close }) {
+  const [values, field] = useFields(initial), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
+  const [attempt, setAttempt] = useState(0), revisions = useRef({});
+
+  /** The revision is read once, so that nobody overwrites what somebody else has changed while the dialog was open. */
+  async function plan() {
+    const wanted = step(values);
+    if (wanted.document) wanted.revision ??= revisions.current[wanted.document] ??= (await readDocument(wanted.document)).revision;
+    return [wanted];
   }
+  const preview = usePreview(Object.values(values).includes('') ? null : plan, JSON.stringify([values, attempt]));
+  const ready = preview.current && preview.steps && !busy;
+
+  async function submit(event) {
+    event.preventDefault();
+    if (!ready) return;
+    setBusy(true);
+    try {
+      await save(preview, preview.steps[0].comment);
+      close();
+      onDone?.();
+    } catch (error) {
+      revisions.current = {};
+      setFailure(error.status === 412 || error.status === 409 ? new Error(`${error.message}. Look at the effect again before you go on`) : error);
+      setAttempt(attempt + 1);
+      setBusy(false);
+    }
+  }
+  return html`
+    <form onSubmit=${submit}>
+      ${text && html`<p>${text}</p>`}
+      ${fields?.(field)}
+      <${Effects} preview=${preview} />
+      <${Failure} error=${failure} />
+      <${Buttons} action=${action} ready=${ready} danger=${preview.losses?.length > 0} close=${close} />
+    </form>`;
 }
 
-let hide;
+const Buttons = ({ action, ready, danger, close }) => html`
+  <div class="buttons">
+    <button class=${danger ? 'danger' : 'main'} disabled=${!ready}>${action}</button>
+    <button type="button" onClick=${close}>Cancel</button>
+  </div>`;
 
-/** Tells what was done, for some seconds. */
-export function done(text, back) {
-  $('done').replaceChildren(say(el('span'), text), back ? button('Undo', back) : '', button('\u2715', () => { $('done').hidden = true; }, { class: 'plain', 'aria-label': 'Close' }));
-  $('done').hidden = false;
-  clearTimeout(hide);
-  hide = setTimeout(() => { $('done').hidden = true; }, SHOWN);
+/**
+ * Asks before a change of one step, and shows what it will do for each input.
+ *
+ * @param initial the values of the fields, by name; all are required
+ * @param fields makes the fields; see useFields
+ * @param step makes the step from the values, with a comment that says what it does
+ * @param onDone is called after the change; optional
+ */
+export const change = ({ title, ...form }) => openDialog(title, close => html`<${ChangeForm} ...${form} close=${close} />`);
+
+function AskForm({ text, initial = {}, fields, action, danger, act, close }) {
+  const [values, field] = useFields(initial), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
+  async function submit(event) {
+    event.preventDefault();
+    setBusy(true);
+    try {
+      notify(await act(values));
+      refresh();
+      close();
+    } catch (error) {
+      setFailure(error);
+      setBusy(false);
+    }
+  }
+  return html`
+    <form onSubmit=${submit}>
+      <p>${text}</p>
+      ${fields?.(field)}
+      <${Failure} error=${failure} />
+      <${Buttons} action=${action} ready=${!busy} danger=${danger} close=${close} />
+    </form>`;
 }
+
+/** Asks before something that has no preview. act does it, and returns what was done. */
+export const ask = ({ title, ...form }) => openDialog(title, close => html`<${AskForm} ...${form} close=${close} />`);

@@ -1,88 +1,115 @@
-// The history: three charts over one time axis, with a line at each change, and the small ones of the applications.
-import { read } from './api.js';
-import { openedApplication, sparks } from './applications.js';
-import { $, clock, el, put } from './page.js';
+// Bar charts. They show sums in place of rates, because a quiet application has a few requests an hour.
+import { withQuery } from './api.js';
+import { availability, bytes, clock, count, day, duration, exactClock, localTimes, plural, transfer } from './format.js';
+import { Card, Figures, html, Pending, Shared, SPANS, Switch, useContext, useResource, useState } from './ui.js';
 
-const SPANS = [['15 min', '15m'], ['1 h', '1h'], ['24 h', '24h']];
-const EVERY = 10000; // ms between two readings
-const ROWS = [
-  ['Requests/s', 'ok', series => series['requests-per-second'], 1],
-  ['Errors %', 'bad', series => series['errors-per-second'].map((errors, i) => share(errors, series['requests-per-second'][i])), 1],
-  ['p95 ms', 'ok', series => series['p95-seconds'].map(value => value == null ? null : 1e3 * value), 0],
-];
-const share = (errors, requests) => requests == null ? null : requests ? Math.min(100, 100 * errors / requests) : 0;
+const BARS = 45;
 
-let span = '15m', charts = [], marks = [], last = 0, shown = null;
-const rows = ROWS.map(([name, colour, values, digits]) => {
-  const value = el('dd'), place = el('div', { role: 'img', 'aria-label': `Chart: ${name}` });
-  $('charts').append(el('div', { class: 'chart' }, el('dl', {}, el('dt', {}, name), value), place));
-  return { name, colour, values, digits, value, place };
-});
+/** The requests of an application over the time span, as a small picture beside their sum. */
+export function Trend({ values }) {
+  const most = Math.max(1, ...values.map(value => value ?? 0));
+  return html`
+    <svg class="trend" viewBox="0 0 ${3 * values.length} 24" preserveAspectRatio="none" aria-hidden="true">${values.map((value, i) => {
+    const height = value ? Math.max(4, 24 * value / most) : 1;
+    return html`<rect class=${value ? '' : 'zero'} x=${3 * i} y=${24 - height} width="2" height=${height} />`;
+  })}</svg>`;
+}
 
-$('range').append(...SPANS.map(([text, value]) => el('label', {},
-  el('input', { type: 'radio', name: 'span', checked: value === span ? '' : null, onchange: () => { span = value; readHistory(true); } }), text)));
+/** The smallest round number that is not less than a value, and whose half is round too. */
+function ceiling(value) {
+  const power = 10 ** Math.floor(Math.log10(value));
+  return power * [1, 2, 4, 6, 8, 10].find(factor => factor * power >= value);
+}
 
-/** Reads the history if it is time, and draws it. */
-export async function readHistory(now = false) {
-  if (!now && Date.now() - last < EVERY) return;
-  last = Date.now();
-  const app = openedApplication();
-  const [history, small] = await Promise.all([
-    read(`history?span=${span}${app ? `&application=${encodeURIComponent(app)}` : ''}`).catch(() => null),
-    read('history/applications?span=15m').catch(() => null),
-  ]);
-  $('history').hidden = !history;
-  if (small) {
-    sparks.clear();
-    for (const one of small.applications) sparks.set(one.name, { requests: one['requests-per-second'], errors: one['errors-per-second'] });
+/**
+ * A chart. The pointer, a finger or the arrow keys choose a bar, whose text then replaces the caption.
+ *
+ * @param bars each has value (null if not known), text, tick (for the time axis), and optionally failed (a part of value) and marked
+ * @param least the axis goes at least to this value
+ */
+function Chart({ bars, caption, format, least }) {
+  const [chosen, choose] = useState(null), top = ceiling(Math.max(least, ...bars.map(bar => bar.value ?? 0)));
+  function move(event) {
+    const step = { ArrowLeft: -1, ArrowRight: 1 }[event.key];
+    if (step) choose(Math.min(bars.length - 1, Math.max(0, (chosen ?? bars.length) + step)));
   }
-  if (!history) return;
-  put($('t-history'), app ? `History of ${app}` : 'History');
-  const start = new Date(history.start) / 1e3, times = history['requests-per-second'].map((_, i) => start + i * history['step-seconds']);
-  marks = history.marks.filter(mark => !mark.kind.startsWith('requests-')); // the chart itself shows these
-  shown = rows.map(row => [times, row.values(history)]);
-  if (charts.length) charts.forEach((chart, i) => chart.setData(shown[i]));
-  else drawCharts();
+  return html`
+    <figure class="chart" tabindex="0" onKeyDown=${move} onMouseLeave=${() => choose(null)} onBlur=${() => choose(null)}>
+      <figcaption aria-live="polite">${bars[chosen]?.text ?? caption}</figcaption>
+      <div class="values" aria-hidden="true"><span>${format(top)}</span><span>${format(top / 2)}</span><span>0</span></div>
+      <div class="bars" aria-hidden="true">${bars.map((bar, i) => html`
+        <div class="${i === chosen ? 'chosen' : ''} ${bar.marked ? 'marked' : ''}" onMouseEnter=${() => choose(i)}>
+          ${bar.value > 0 && html`<i style=${{ height: `${100 * bar.value / top}%` }} />`}
+          ${bar.failed > 0 && html`<b style=${{ height: `${100 * Math.min(bar.failed, bar.value) / top}%` }} />`}
+        </div>`)}
+      </div>
+      <div class="ticks" aria-hidden="true">${[0, 1, 2].map(third => html`<span>${bars[Math.floor(third * bars.length / 3)].tick}</span>`)}<span>now</span></div>
+    </figure>`;
 }
 
-/** Makes the charts anew, such as for other colours or another width. */
-export function drawCharts() {
-  if (!window.uPlot || !shown || !rows[0].place.clientWidth) return;
-  charts.forEach(chart => chart.destroy());
-  const css = getComputedStyle(document.documentElement), colour = name => css.getPropertyValue(`--${name}`).trim();
-  const axis = { stroke: colour('dim'), font: '12px system-ui', ticks: { show: false } };
-  charts = rows.map((row, i) => new window.uPlot({
-    width: row.place.clientWidth, height: row.place.parentNode.clientHeight, legend: { show: false }, padding: [8, 0, 4, 0],
-    cursor: { sync: { key: 'history' }, drag: { x: false, y: false }, y: false, points: { size: 6 } },
-    scales: { y: { range: (chart, min, max) => [0, Math.max(max * 1.1, 1)] } },
-    axes: [{ ...axis, show: i === rows.length - 1, size: 20, gap: 4, grid: { show: false }, space: 70, values: (chart, at) => at.map(time => clock(time * 1e3)) },
-      { ...axis, size: 36, gap: 6, space: 20, grid: { stroke: colour('line'), width: 1 } }],
-    series: [{}, { stroke: colour(row.colour), fill: colour(row.colour === 'bad' ? 'area-bad' : 'area'), width: 1.5, points: { show: false } }],
-    hooks: { draw: [drawMarks], setCursor: [chart => showValue(row, chart)], setData: [chart => showValue(row, chart)], ready: [chart => showValue(row, chart)] },
-  }, shown[i], row.place));
-}
-
-/** The newest value, or the one under the pointer. */
-function showValue(row, chart) {
-  const values = chart.data[1], value = chart.cursor.idx == null ? values.findLast(one => one != null) : values[chart.cursor.idx];
-  put(row.value, value == null ? '\u2013' : value.toFixed(row.digits));
-}
-
-/** A dashed line at each change, so that a jump and its cause stand together. */
-function drawMarks(chart) {
-  const { ctx, bbox } = chart;
-  ctx.save();
-  ctx.strokeStyle = getComputedStyle(document.body).color;
-  ctx.lineWidth = devicePixelRatio;
-  ctx.setLineDash([2 * devicePixelRatio, 3 * devicePixelRatio]);
-  ctx.beginPath();
-  for (const mark of marks) {
-    const x = chart.valToPos(new Date(mark.time) / 1e3, 'x', true);
-    if (x > bbox.left && x < bbox.left + bbox.width) {
-      ctx.moveTo(x, bbox.top);
-      ctx.lineTo(x, bbox.top + bbox.height);
-    }
+/** Joins the points of a history to about BARS intervals, with the sums of each. The last one ends with the newest point. */
+function intervals(history) {
+  const points = history['requests-per-second'].length, size = Math.ceil(points / BARS), step = history['step-seconds'];
+  const time = point => Date.parse(history.start) + 1e3 * step * point, all = [];
+  for (let end = points; end > 0; end -= size) {
+    const start = Math.max(0, end - size), known = series => (history[series] ?? []).slice(start, end).filter(value => value != null);
+    const sum = series => known(series).length ? step * known(series).reduce((a, b) => a + b) : null;
+    all.unshift({
+      from: time(start), to: time(end),
+      requests: sum('requests-per-second'), errors: sum('errors-per-second'), bytes: sum('bytes-per-second'),
+      latency: known('p95-seconds').length ? Math.max(...known('p95-seconds')) : null,
+      marks: history.marks.filter(mark => Date.parse(mark.time) >= time(start) && Date.parse(mark.time) < time(end)),
+    });
   }
-  ctx.stroke();
-  ctx.restore();
+  return all;
+}
+
+const failed = errors => errors >= 0.5 ? `, ${count(errors)} failed` : '';
+
+const MEASURES = {
+  requests: { name: 'Requests', format: count, least: 2, caption: 'Failed ones are red.', text: one => plural(one.requests, 'request') + failed(one.errors) },
+  latency: { name: 'Response time', format: duration, least: 0.01, caption: '95 % were this fast.', text: one => `95 % within ${duration(one.latency)}` },
+  bytes: { name: 'Transfer', format: bytes, least: 1000, caption: 'From and to clients.', text: one => bytes(one.bytes) },
+};
+
+/** @param application its name; without it, all traffic */
+export function TrafficCard({ application }) {
+  const { span } = useContext(Shared), [key, setKey] = useState('requests'), measure = MEASURES[key];
+  const history = useResource(withQuery('history', { span, application }), 30000);
+  const tick = span === '30d' ? day : clock, exact = { '15m': exactClock, '30d': time => `${day(time)}, ${clock(time)}` }[span] ?? clock;
+  const bars = history.data && intervals(history.data).map(one => ({
+    value: one[key], failed: key === 'requests' ? one.errors : 0, tick: tick(one.from), marked: one.marks.length > 0,
+    text: `${exact(one.from)} to ${exact(one.to)}: ${one[key] == null ? 'nothing known' : measure.text(one)}.`
+      + (one.marks.length > 1 ? ` ${one.marks.length} events.` : one.marks.map(mark => ` ${mark.object}: ${localTimes(mark.message)}`).join('')),
+  }));
+  const tools = html`<${Switch} name="Measure" value=${key} onChange=${setKey} options=${Object.entries(MEASURES).map(([one, { name }]) => [one, name])} />`;
+  return html`
+    <${Card} id="traffic" title="Traffic" tools=${tools}>
+      ${bars ? html`<${Chart} ...${measure} bars=${bars} caption="Last ${SPANS[span]}. ${measure.caption} A dot is an event." />`
+    : html`<${Pending} of=${history} />`}
+    <//>`;
+}
+
+const level = share => share == null ? '' : share >= 0.999 ? 'ok' : share >= 0.95 ? 'warning' : 'error';
+
+/** Transfer and availability of an application on each of the last 30 days. */
+export function UsageCard({ application }) {
+  const usage = useResource(withQuery('usage', { application }), 60000), days = usage.data?.days;
+  if (!days) return html`<${Card} id="usage" title="30 days"><${Pending} of=${usage} /><//>`;
+  const sum = (figure, of = days) => of.reduce((all, one) => all + (one[figure] ?? 0), 0);
+  const known = days.filter(one => one.availability != null), month = days.filter(one => one.date.slice(0, 7) === days.at(-1).date.slice(0, 7));
+  const name = one => day(`${one.date}T12:00`);
+  const text = one => `${name(one)}: ${one.requests == null && one.availability == null ? 'nothing known'
+    : `${bytes(transfer(one))}, ${plural(one.requests ?? 0, 'request')}${one.availability == null ? '' : `, ${availability(one.availability)} available`}`}.`;
+  const worst = known.reduce((a, b) => b.availability < a.availability ? b : a, known[0]);
+  return html`
+    <${Card} id="usage" title="30 days">
+      <${Figures} of=${[['Sent', bytes(sum('bytes-out'))], ['Received', bytes(sum('bytes-in'))],
+    ['Sent this month', bytes(sum('bytes-out', month))]]} />
+      <${Chart} bars=${days.map(one => ({ value: transfer(one), tick: name(one), text: text(one) }))} format=${bytes} least=${1000}
+        caption="Transfer on each day (UTC)." />
+      <div class="uptime" aria-hidden="true">${days.map(one => html`<i class=${level(one.availability)} title=${text(one)} />`)}</div>
+      <p class="dim">${!worst ? 'Its availability is not known yet.' : worst.availability === 1 ? `Available without a break on ${plural(known.length, 'day')}.`
+    : `Availability on each day. The worst was ${name(worst)}, with ${availability(worst.availability)}.`}</p>
+    <//>`;
 }

@@ -1,10 +1,11 @@
 // What changed, as a story: an event and what follows from it are one line.
-import { askUndo } from './changes.js';
-import { fleet, machine } from './fleet.js';
-import { $, button, cell, el, list, localTimes, moment, put } from './page.js';
+import { documentPath, send, withQuery } from './api.js';
+import { ask, change, undo } from './changes.js';
+import { capital, list, localTimes, moment } from './format.js';
+import { Card, Filter, html, Mark, Page, Pending, Shared, useCanChange, useContext, useResource } from './ui.js';
 
-const FEW = 8, MANY = 100;
-const LEVELS = { error: 'bad', warning: 'warn', info: '' };
+const FEW = 8; // lines in a summary
+const READ = 30, ALL = 200; // events for a summary, and for their own page
 const TOGETHER = 20000; // ms in which the consequences of an event are noticed
 const BEFORE = 3000; // ms; load balancers may notice a consequence before they hear of its cause
 const NAMED = 3; // objects in a line
@@ -12,6 +13,8 @@ const NAMED = 3; // objects in a line
 const EXPLAINED = new Set(['endpoint-draining', 'endpoint-disabled', 'endpoint-fit', 'application-appeared', 'application-gone',
   'application-recovered', 'problem-ended']);
 
+/** Members add an ending to the name of their machine that changes with each start. */
+const machine = text => text.replace(/-[0-9a-f]{8}\b/g, '');
 const nameOf = object => /^(?:application |backend |load balancer |static-backends\/|applications\/|members\/)(.*)$/.exec(object)?.[1];
 const mentions = (message, name) => message.split(/[\s,]+/).some(word => word === name || machine(word) === machine(name));
 
@@ -60,41 +63,82 @@ export function summary(events) {
   return [...lines.slice(0, FEW - kept.length), ...kept];
 }
 
-const capital = text => text[0].toUpperCase() + text.slice(1);
-
 function sentence({ event, objects }) {
   const names = [...new Set(objects.map(object => machine(nameOf(object) ?? capital(object))))].sort();
   const named = names.length > NAMED + 1 ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} others` : list(names);
   const message = names.length > 1 ? event.message.replace(/^has /, 'have ').replace(/^is /, 'are ') : event.message;
-  return localTimes(`${named}: ${message}`.replace(/-[0-9a-f]{8}\b/g, '')); // as machine() does
+  return { named, message: localTimes(machine(message)) };
 }
 
 const alone = event => ({ event, objects: [event.object], effects: [] });
-let all = false, told = {}; // told: the lines of the last events
 
-export function showEvents() {
-  if (told.events !== fleet.events || told.all !== all) {
-    const newest = fleet.events.slice(0, MANY);
-    told = { events: fleet.events, all, lines: all ? newest.map(alone) : summary(newest) };
-  }
-  const { lines } = told, key = `${all} ${lines.map(({ event, objects, effects }) => `${event.time} ${event.object} ${objects.length} ${effects.length}`).join()}`;
-  if ($('events').dataset.key === key) return;
-  $('events').dataset.key = key;
-  const newest = new Set();
-  $('events').replaceChildren(...lines.map(line => {
-    const { event, effects } = line, text = sentence(line);
-    const last = event.kind === 'configuration-changed' && !newest.has(event.object) && fleet.documents.has(event.object);
-    newest.add(event.object);
-    const whole = [text, ...effects.map(effect => sentence(alone(effect)))].join('\n');
-    return el('div', { class: 'r', role: 'row' }, cell('dim', el('time', { datetime: event.time, title: event.time }, moment(event.time))),
-      el('div', { class: `cut ${LEVELS[event.severity] ?? ''}`, role: 'cell', title: whole }, text),
-      cell('', last ? button('Undo\u2026', () => askUndo(event.object, text), { class: 'plain', 'aria-label': `Undo: ${text}` }) : null));
-  }), lines.length ? '' : el('p', { class: 'dim' }, 'Nothing yet'));
+function Lines({ lines, none }) {
+  const canChange = useCanChange();
+  if (!lines.length) return html`<p class="none">${none}</p>`;
+  return html`
+    <ul class="events">${lines.map(line => {
+    const { event } = line, { named, message } = sentence(line), text = `${named}: ${message}`;
+    return html`
+      <li key=${`${event.time} ${event.kind} ${event.object}`}>
+        <time class="dim" datetime=${event.time}>${moment(event.time)}</time>
+        <p>${event.severity !== 'info' && html`<${Mark} state=${event.severity} />`}<strong>${named}</strong>: ${message}</p>
+        ${canChange && event.undo && html`
+          <button type="button" class="link" aria-label="Undo: ${text}" onClick=${() => undo(event.object, text, event.revision)}>Undo…</button>`}
+      </li>`;
+  })}</ul>`;
 }
 
-$('all').addEventListener('click', () => {
-  all = !all;
-  $('all').setAttribute('aria-expanded', String(all));
-  put($('all'), all ? 'Fewer events' : 'All events');
-  showEvents();
-});
+/** The events, the newest first. They are read again when the overview tells of a new one. */
+function useEvents(limit, application) {
+  const path = withQuery('events', { limit, object: application && `application ${application}` });
+  const resource = useResource(path, 120000, useContext(Shared).site.changed);
+  return [resource.data && [...resource.data.events].reverse(), resource];
+}
+
+/** @param application its name; without it, the events of everything */
+export function RecentEvents({ application }) {
+  const [events, resource] = useEvents(READ, application);
+  return html`
+    <${Card} id="events" title="What changed" tools=${html`<a href=${withQuery('#/events', { filter: application })}>All events</a>`}>
+      ${events ? html`<${Lines} lines=${summary(events)} none="Nothing yet." />` : html`<${Pending} of=${resource} />`}
+    <//>`;
+}
+
+const differences = changes => changes.slice(0, 3)
+  .map(one => `${one.path.slice(1).replaceAll('/', ' ').replaceAll('~1', '/')}: ${JSON.stringify(one.to ?? null)}`).join(', ');
+
+/** Changes of one document that two people made while the load balancers were apart. */
+function Conflicts({ document, revision }) {
+  const path = documentPath(document), { current, conflicts = [] } = useResource(`${path}/conflicts`, 30000, revision).data ?? {};
+  const keep = one => ask({
+    title: `Keep the change by ${current.author}?`, text: `The change by ${one.author} stays in the history of ${document}.`, action: 'Keep it',
+    act: async () => `Decided: ${(await send('DELETE', `${path}/conflicts/${one.revision}`)).message}`,
+  });
+  const take = one => change({
+    title: `Use the change by ${one.author}?`, action: 'Use it',
+    step: () => ({ document, method: 'POST', path: `${path}/revert`, query: { revision: one.revision }, comment: `Use the change by ${one.author}` }),
+  });
+  return conflicts.map(one => html`
+    <${Card} title="Two people changed ${document}">
+      <p>In use: the change by ${current.author} at ${moment(current.time)}.</p>
+      <p>Not in use: that by ${one.author} at ${moment(one.time)}, with ${differences(one.changes) || 'nothing else'}.</p>
+      <div class="buttons">
+        <button type="button" onClick=${() => keep(one)}>Keep the one by ${current.author}…</button>
+        <button type="button" onClick=${() => take(one)}>Use the one by ${one.author}…</button>
+      </div>
+    <//>`);
+}
+
+export function EventsPage({ route: { query: { filter = '' } } }) {
+  const [events, resource] = useEvents(ALL), { site } = useContext(Shared);
+  // A conflict is a problem, so the list of documents is not needed while there is none.
+  const documents = useResource(useCanChange() && site['problem-count'] ? 'config' : null, 60000, site['problem-count']).data?.documents ?? [];
+  const fits = event => `${event.object} ${event.message}`.toLowerCase().includes(filter.toLowerCase());
+  return html`
+    <${Page} title="Events" lead="What happened and who changed what, the newest first." tools=${html`<${Filter} label="Filter" value=${filter} />`}>
+      ${site['problem-count'] > 0 && documents.filter(one => one.conflicts).map(one => html`<${Conflicts} key=${one.document} ...${one} />`)}
+      <section class="card" id="events" aria-label="All events">
+        ${events ? html`<${Lines} lines=${events.filter(fits).map(alone)} none="No event fits." />` : html`<${Pending} of=${resource} />`}
+      </section>
+    <//>`;
+}

@@ -1,90 +1,177 @@
-// The console. It reads the API every two seconds while it is visible, and changes only what differs.
-import { addApplication } from './actions.js';
-import { reveal, toggle, openedApplication, updateApplications } from './applications.js';
-import { drawCharts, readHistory } from './charts.js';
-import { showEvents } from './events.js';
-import { fleet, follow, machine } from './fleet.js';
-import { drawFlow } from './flow.js';
-import { showFleet, showLoadBalancers, showMachines } from './overview.js';
-import { $, clock, put } from './page.js';
-import { showStart } from './start.js';
+// The frame of the console: who is logged in, the navigation, and which page the address names.
+import { ApplicationPage } from './application.js';
+import { forgetToken, keepToken, read, send, withQuery } from './api.js';
+import { EditorPage } from './editor.js';
+import { EventsPage } from './events.js';
+import { moment } from './format.js';
+import { headline, OverviewPage, PAGE_SIZE, ProblemsPage } from './overview.js';
+import { BansPage, CertificatesPage, TokensPage } from './lists.js';
+import { MachinesPage } from './machines.js';
+import { RequestsPage } from './requests.js';
+import {
+  currentRoute, Failure, Field, html, Mark, Notice, Page, Pending, render, Shared, SPANS, useEffect, useEvent, useFields, useRef,
+  useResource, useSettled, useState,
+} from './ui.js';
 
-let linked = '', width = 0; // linked: an application that a link names and that has not appeared yet
+const MANY = 200; // applications; with more, the overview is read less often
 
-function update() {
-  if (fleet.known) show();
-  const self = fleet.loadBalancers.find(one => one.self);
-  put($('live'), fleet.lostSince ? `${fleet.lostWhy}, since ${clock(fleet.lostSince, true)}; trying again` : `Live, from ${machine(self?.name ?? '') || 'this load balancer'}`);
-  $('live').classList.toggle('bad', Boolean(fleet.lostSince));
+const NAVIGATION = [
+  ['', 'Overview', OverviewPage],
+  ['machines', 'Machines', MachinesPage],
+  ['requests', 'Requests', RequestsPage],
+  ['events', 'Events', EventsPage],
+  ['certificates', 'Certificates', CertificatesPage],
+  ['tokens', 'Tokens', TokensPage],
+  ['bans', 'Bans', BansPage],
+];
+
+const NotFound = () => html`<${Page} title="There is no such page"><p><a href="#/">Go to the overview</a></p><//>`;
+
+/** The entry of the navigation to which an address belongs, its title, and its page. */
+function pageOf([first = '', name, action]) {
+  if (first === 'apps' && name) return ['', name, action === 'edit' ? EditorPage : ApplicationPage];
+  if (first === 'add') return ['', 'Add an application', EditorPage];
+  if (first === 'problems') return ['', 'Problems', ProblemsPage];
+  return NAVIGATION.find(([path]) => path === first) ?? [null, 'No such page', NotFound];
 }
 
-function show() {
-  const empty = !fleet.applications.length;
-  $('empty').hidden = !empty;
-  $('fleet-view').hidden = empty;
-  if (empty) {
-    showStart();
-    document.title = 'No application yet \u00b7 Scrimp LB';
-    return;
-  }
-  const found = updateApplications();
-  showFleet(found);
-  showLoadBalancers();
-  showMachines();
-  showEvents();
-  drawFlow(found);
-  readHistory();
-  if (linked && fleet.applications.some(app => app.name === linked)) {
-    const name = linked;
-    linked = '';
-    reveal(name);
-  }
+/** A choice of the reader that the browser remembers. */
+function usePreference(key, allowed, otherwise) {
+  const [value, setValue] = useState(localStorage.getItem(key));
+  return [allowed.includes(value) ? value : otherwise, chosen => {
+    localStorage.setItem(key, chosen);
+    setValue(chosen);
+  }];
 }
 
-/** A link such as /#blog, from an alert, opens that application. */
-function followLink() {
-  try {
-    linked = decodeURIComponent(location.hash.slice(1));
-  } catch {
-    linked = ''; // no application has such a name
-  }
-  update();
+const Brand = () => html`<a class="brand" href="#/"><img src="/console/icon.svg" alt="" width="28" height="28" />Scrimp LB</a>`;
+
+function ThemeButton() {
+  const [chosen, choose] = usePreference('scrimp-theme', ['light', 'dark'], '');
+  const other = (chosen ? chosen === 'dark' : matchMedia('(prefers-color-scheme: dark)').matches) ? 'light' : 'dark';
+  useEffect(() => { document.documentElement.dataset.theme = chosen; }, [chosen]);
+  return html`<button type="button" class="link" onClick=${() => choose(other)}>Use ${other} colours</button>`;
 }
 
-function theme(name) {
-  document.documentElement.dataset.theme = name;
-  put($('theme'), name === 'dark' ? 'Light' : 'Dark');
-  $('theme').setAttribute('aria-label', `Use ${name === 'dark' ? 'light' : 'dark'} colours`);
-  drawCharts();
-}
+function Console({ session, route, onLogOut }) {
+  const [span, setSpan] = usePreference('scrimp-span', Object.keys(SPANS), '24h');
+  const [section, title, Shown] = pageOf(route.parts), address = route.parts.join('/'), main = useRef();
+  const rows = Shown === OverviewPage
+    ? { filter: route.query.filter, offset: PAGE_SIZE * Math.max(0, Math.floor(route.query.page) - 1 || 0), limit: PAGE_SIZE } : { limit: 1 };
+  const overview = useResource(useSettled(withQuery('overview', { span, ...rows }), 150),
+    answer => answer.totals.applications > MANY ? 10000 : 3000);
+  const site = overview.data, lost = overview.error, state = site && headline(site, lost);
 
-const night = matchMedia('(prefers-color-scheme: dark)');
-night.addEventListener('change', () => theme(night.matches ? 'dark' : 'light'));
-$('theme').addEventListener('click', () => theme(document.documentElement.dataset.theme === 'dark' ? 'light' : 'dark'));
-$('add').addEventListener('click', addApplication);
-addEventListener('hashchange', followLink);
-addEventListener('fleet-changed', update);
-addEventListener('application-opened', () => {
-  linked = '';
-  readHistory(true);
-});
-addEventListener('keydown', event => {
-  if (document.querySelector('dialog[open]') || event.ctrlKey || event.metaKey || event.altKey) return;
-  if (event.key === '/' && !event.target.closest('input, select, textarea')) {
+  useEffect(() => { document.title = `${Shown === OverviewPage && state ? state.text : title} \u00b7 Scrimp LB`; });
+  useEffect(() => {
+    main.current.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [address]);
+  useEvent('keydown', event => {
+    const filter = document.getElementById('filter');
+    if (event.key !== '/' || !filter || event.target.closest('input, select, dialog')) return;
     event.preventDefault();
-    $('filter').focus();
-  } else if (event.key === 'Escape' && openedApplication()) {
-    const name = openedApplication();
-    reveal(name); // the focus goes back to its row
-    toggle(name, false);
-  }
-});
-addEventListener('resize', () => {
-  if (width === innerWidth) return;
-  width = innerWidth;
-  drawCharts();
-});
+    filter.focus();
+  });
 
-theme(night.matches ? 'dark' : 'light');
-followLink();
-follow(update);
+  return html`
+    <header>
+      <${Brand} />
+      <nav aria-label="Pages">
+        ${NAVIGATION.map(([path, name]) => html`<a href="#/${path}" aria-current=${path === section ? 'page' : null}>${name}</a>`)}
+      </nav>
+      ${state && html`<a id="state" href="#/problems"><${Mark} state=${state.mark} />${state.short}</a>`}
+    </header>
+    <main ref=${main} tabindex="-1" class=${site && lost ? 'stale' : ''}>
+      ${site && lost && html`<p class="failure" role="alert">Nothing new since ${moment(overview.since)}: ${lost.message}. The page keeps trying.</p>`}
+      ${site ? html`
+        <${Shared.Provider} value=${{ session, site, lost, span, setSpan }}><${Shown} key=${address} route=${route} /><//>`
+    : html`<${Pending} of=${overview} />`}
+    </main>
+    <footer>
+      <span>${site && !lost && `Live from ${site.self}. `}You are ${session.name} (${session.role}).</span>
+      <${ThemeButton} />
+      ${session.name !== 'local' && html`<button type="button" class="link" onClick=${onLogOut}>Log out</button>`}
+    </footer>
+    <${Notice} />`;
+}
+
+/** Makes a session, or keeps a token. Returns who the user is then. */
+async function logIn({ token, ...credentials }) {
+  forgetToken();
+  keepToken(token ?? (await send('POST', 'session', credentials)).token, token == null);
+  const session = await read('session').catch(error => ({ error }));
+  if (session.name) return session;
+  forgetToken();
+  throw session.error ?? new Error('the token is wrong, or has expired');
+}
+
+function LoginPage({ ways = [], 'login-url': loginUrl, error: first, onSession }) {
+  const [values, field] = useFields({ user: '', password: '', token: '' }), [error, setError] = useState(first);
+  const submit = credentials => event => {
+    event.preventDefault();
+    logIn(credentials).then(onSession, setError);
+  };
+  const hasUsers = ways.includes('password');
+  useEffect(() => { document.title = 'Log in \u00b7 Scrimp LB'; }, []);
+  return html`
+    <main id="login" class="card">
+      <${Brand} />
+      <h1>Log in</h1>
+      <${Failure} error=${error} />
+      ${loginUrl && html`<a class="button main" href=${loginUrl}>Log in with your account</a>`}
+      ${hasUsers && html`
+        <form onSubmit=${submit({ user: values.user, password: values.password })}>
+          <${Field} label="User" autocomplete="username" required ...${field('user')} />
+          <${Field} label="Password" type="password" autocomplete="current-password" required ...${field('password')} />
+          <button class=${loginUrl ? '' : 'main'}>Log in</button>
+        </form>`}
+      <p>Run <code>sudo scrimp console</code> on the load balancer. It prints a link that logs you in.</p>
+      <details>
+        <summary>Use a token</summary>
+        <form onSubmit=${submit({ token: values.token })}>
+          <${Field} label="Token" type="password" required hint="The admin-token, or one from 'scrimp token create'." ...${field('token')} />
+          <button>Use this token</button>
+        </form>
+      </details>
+    </main>`;
+}
+
+function Root() {
+  const [route, setRoute] = useState(currentRoute), [session, setSession] = useState(null);
+  const ticket = route.parts[0] === 'login' ? route.parts[1] : null;
+
+  async function identify(error) {
+    try {
+      setSession({ ...await read('session'), error });
+    } catch (failure) {
+      if (failure.status === 401) forgetToken();
+      setSession(known => known?.name ? known : { error: failure });
+      setTimeout(identify, 3000, error);
+    }
+  }
+  async function logOut() {
+    await send('DELETE', 'session').catch(() => {}); // a typed token has no session
+    forgetToken();
+    await identify();
+  }
+
+  useEvent('hashchange', () => setRoute(currentRoute()));
+  useEvent('signed-out', () => identify(new Error('the session has ended; log in again')));
+  useEffect(() => {
+    if (ticket) {
+      history.replaceState(null, '', '#/');
+      setSession(null);
+      send('POST', 'session', { ticket }).then(({ token }) => keepToken(token, true)).then(() => identify(), identify)
+        .then(() => setRoute(currentRoute()));
+    } else if (!session) {
+      identify();
+    }
+  }, [ticket]);
+
+  if (!session || ticket) return null;
+  return session.name ? html`<${Console} session=${session} route=${route} onLogOut=${logOut} />`
+    : html`<${LoginPage} key=${session.error?.message} ...${session} onSession=${setSession} />`;
+}
+
+render(html`<${Root} />`, document.getElementById('console'));

@@ -1,169 +1,197 @@
-// The sentence about the fleet, the load balancers and the backends.
-import * as actions from './actions.js';
-import { read } from './api.js';
-import { reveal } from './applications.js';
-import { decide } from './changes.js';
-import { documentPath, fleet, host, machine } from './fleet.js';
-import { $, bar, button, cell, el, heads, list, megabytes, millis, moment, percent, plural, put, rate, say, setBar } from './page.js';
-import { isFit, otherTrouble, rank } from './trouble.js';
+// The first page: whether all is well, what is wrong, and the applications.
+import { drainAt } from './actions.js';
+import { TrafficCard, Trend } from './charts.js';
+import { RecentEvents } from './events.js';
+import { FlowCard } from './flow.js';
+import { ago, bytes, count, duration, list, moment, plural, sentence, transfer } from './format.js';
+import {
+  applicationLink, Card, Figures, Filter, html, lines, Mark, named, Page, Pending, setQuery, Shared, SPANS, SpanSwitch, Table, useCanChange,
+  useContext, useResource,
+} from './ui.js';
 
-const SHOWN_PROBLEMS = 3;
-const totals = ['Requests/s', 'Errors', 'p50 ms', 'p95 ms'].map(name => {
-  const value = el('dd');
-  $('totals').append(el('div', {}, el('dt', {}, name), value));
-  return value;
-});
+export const PAGE_SIZE = 25; // applications
+const SHOWN_PROBLEMS = 4;
+const ALL_PROBLEMS = 200;
 
-const sum = key => fleet.loadBalancers.reduce((all, one) => all + (one[key] ?? 0), 0);
-/** Of all load balancers, each counted by its requests. */
-function mean(key) {
-  const serving = fleet.loadBalancers.filter(one => one[key] != null && one['requests-per-second'] > 0);
-  const all = serving.reduce((total, one) => total + one['requests-per-second'], 0);
-  return all ? serving.reduce((total, one) => total + one[key] * one['requests-per-second'], 0) / all : null;
+const PROTECTION = {
+  password: 'Password', login: 'Login', 'client-certificate': 'Client certificate', allow: 'Allow list', deny: 'Deny list', 'rate-limit': 'Rate limit',
+};
+
+/** The state of everything: its mark, a sentence, and a few words. The load balancer judges; the page only says so if it cannot know. */
+export function headline(site, lost) {
+  if (lost) return { mark: 'waiting', text: 'The state is not known', short: 'No connection' };
+  const [worst] = site.problems, problems = site['problem-count'], { applications } = site.totals;
+  if (worst) return { mark: worst.severity, text: worst.summary, short: plural(problems, 'problem') };
+  if (site.unanswered.length) return { mark: 'warning', text: `${list(site.unanswered)} did not answer`, short: 'Incomplete' };
+  if (!applications) return { mark: 'ok', text: 'No application yet', short: 'Ready' };
+  return { mark: 'ok', text: applications === 1 ? 'The application is fine' : `All ${count(applications)} applications are fine`, short: 'All fine' };
 }
 
-/** @param found applications with their trouble, the worst first */
-export function showFleet(found) {
-  const bad = found.filter(one => one.state.level !== 'ok').sort((a, b) => rank(a.state) - rank(b.state));
-  const other = otherTrouble(), worst = bad[0]?.state ?? other[0];
-  document.querySelector('#fleet .mark').dataset.level = worst?.level ?? 'ok';
-  const headline = bad[0] || !other.length ? worst?.what ?? `All ${plural(found.length, 'application')} ${found.length === 1 ? 'is' : 'are'} fine` : `${capital(worst.what)} needs attention`;
-  put($('headline'), headline.replace('All 1 application is fine', 'The application is fine'));
-  document.title = `${worst ? headline : 'All fine'} \u00b7 Scrimp LB`; // readable in a row of tabs
-  say($('cause'), worst ? `${worst.why}${also(bad.slice(1).map(one => one.app.name), bad.length)}` : calm(found));
-  showHelp(bad[0]);
-  showOther(bad.length ? other : other.slice(1));
-  const requests = sum('requests-per-second');
-  [rate(requests), percent(requests ? Math.min(1, sum('errors-per-second') / requests) : 0), millis(mean('p50-seconds')), millis(mean('p95-seconds'))]
-    .forEach((text, i) => put(totals[i], text));
+const isAsleep = ({ endpoints }) => endpoints.length > 0 && endpoints.every(one => one.state === 'sleeping');
+
+/** The mark of an application, and in words why it is not simply fine. */
+export function stateOf(application) {
+  const { problems: [worst] = [], maintenance, versions = [] } = application, other = versions.find(one => one.state !== 'serving');
+  if (worst) return { mark: worst.severity, note: worst.summary };
+  if (maintenance) return { mark: 'paused', note: `Closed for maintenance${maintenance.until ? ` until ${moment(maintenance.until)}` : ''}` };
+  if (isAsleep(application)) return { mark: 'paused', note: 'Sleeps until the next request' };
+  return { mark: 'ok', note: other && `${other.version} ${other.why}` };
 }
 
-const capital = text => text[0].toUpperCase() + text.slice(1);
-
-function also(names, count) {
-  if (!count) return '';
-  if (!names.length) return ' The other applications are fine.';
-  return names.length > 3 ? ` ${names.length} other applications need attention too.` : ` ${list(names)} ${names.length > 1 ? 'need' : 'needs'} attention too.`;
+/** Where the subject of a problem is shown: the address and the text of the link. */
+function placeOf({ object }) {
+  const application = /^application (\S+)$/.exec(object)?.[1];
+  if (application) return [applicationLink(application), `Show ${application}`, application];
+  if (/^certificate/.test(object)) return ['#/certificates', 'Show certificates'];
+  if (/^(backend|load balancer|machine|member) /.test(object)) return ['#/machines', 'Show machines'];
+  return /shared configuration|^document /.test(object) ? ['#/events', 'Show changes'] : [];
 }
 
-function calm(found) {
-  const ends = found.flatMap(one => one.app.endpoints);
-  return `${plural(fleet.loadBalancers.length, 'load balancer')} ${fleet.loadBalancers.length === 1 ? 'works' : 'work'}, and ${ends.filter(isFit).length} of ${plural(ends.length, 'endpoint')} take requests.`;
+function Help({ problem }) {
+  const [link, text, application] = placeOf(problem), canDrain = useCanChange() && application && problem.endpoint;
+  return html`
+    <div class="help">
+      ${canDrain && html`<button type="button" class="main" onClick=${() => drainAt(application, problem.endpoint)}>Drain this endpoint…</button>`}
+      ${link && location.hash !== link && html`<a href=${link}>${text}</a>`}
+      <span class="dim">Since ${moment(problem.since)}</span>
+    </div>`;
 }
 
-/** The button that helps. It is only made anew if it helps with something else, so that it keeps the focus. */
-function showHelp(worst) {
-  const help = worst?.state.help, key = worst ? `${worst.app.name} ${help?.text}` : '';
-  if ($('help').dataset.for === key) return;
-  $('help').dataset.for = key;
-  $('help').replaceChildren(...worst ? [
-    help ? button(help.text, () => actions[help.act](fleet.applications.find(one => one.name === worst.app.name) ?? worst.app, help.endpoint), { class: 'main' }) : '',
-    button(`Show ${worst.app.name}`, () => reveal(worst.app.name)),
-  ] : []);
+export const Problems = ({ problems }) => html`
+  <ul class="problems">${problems.map(problem => html`
+    <li key=${problem.object + problem.summary}>
+      ${named(problem.severity, problem.summary, html`<p>${sentence(problem.message)}</p><${Help} problem=${problem} />`)}
+    </li>`)}
+  </ul>`;
+
+export function ProblemsPage() {
+  const { site } = useContext(Shared), resource = useResource(`problems?limit=${ALL_PROBLEMS}`, 15000, `${site.changed} ${site['problem-count']}`);
+  const { problems, count: all } = resource.data ?? {};
+  return html`
+    <${Page} title="Problems" lead="The same list as in scrimp status, scrimp doctor and your alerts.">
+      <section class="card" id="problems">
+        ${!problems ? html`<${Pending} of=${resource} />` : all ? html`<${Problems} problems=${problems} />` : named('ok', 'There is no problem')}
+        ${all > ALL_PROBLEMS && html`<p class="dim">These are the first of ${count(all)}. <code>scrimp status</code> lists all.</p>`}
+      </section>
+    <//>`;
 }
 
-export const OPEN = 'This cluster is open: whoever reaches its cluster port can join and take over any domain. Set the same cluster-secret on all members.';
-
-function banner(id, level, text, ...buttons) {
-  return { id: `${id} ${text}`, make: () => el('div', { class: 'banner', role: 'status' }, el('span', { class: 'mark', 'data-level': level, 'aria-hidden': 'true' }), say(el('p'), text), ...buttons.map(([name, act]) => button(name, act))) };
+function Headline() {
+  const { site, lost } = useContext(Shared), { mark, text } = headline(site, lost), { totals } = site;
+  const [worst, ...others] = lost ? [] : site.problems.slice(0, SHOWN_PROBLEMS);
+  const calm = lost ? 'Below is what was known last.' : site.unanswered.length ? 'Its traffic and its problems are missing here.'
+    : `${plural(totals.machines, 'machine')}, no problem.`;
+  return html`
+    <section class="card hero ${mark}" aria-label="State">
+      <div class="named">
+        <${Mark} state=${mark} />
+        <div>
+          <div role="status"><h1 id="headline">${text}</h1></div>
+          <p id="cause">${worst ? sentence(worst.message) : calm}</p>
+          ${worst && html`<${Help} problem=${worst} />`}
+        </div>
+      </div>
+      ${others.length > 0 && html`<${Problems} problems=${others} />`}
+      ${!lost && site['problem-count'] > SHOWN_PROBLEMS && html`<a class="more" href="#/problems">All ${count(site['problem-count'])} problems</a>`}
+    </section>`;
 }
 
-const decisions = new Map(); // by document and revision: its conflicts in words
-
-/** Problems of no application, changes that wait for a load balancer, and conflicts of two operators. */
-function showOther(other) {
-  const all = other.slice(0, SHOWN_PROBLEMS).map(one => banner('problem', 'warn', `${capital(one.what)}: ${one.why}`));
-  if (other.length > SHOWN_PROBLEMS) all.push(banner('more', 'warn', `${other.length - SHOWN_PROBLEMS} further problems: scrimp status lists them.`));
-  if (fleet.unanswered.length) all.push(banner('silent', 'warn', `${list(fleet.unanswered)} did not answer, so ${fleet.unanswered.length > 1 ? 'their' : 'its'} traffic is missing here.`));
-  if (fleet.store.away.length) all.push(banner('away', 'warn', `${list(fleet.store.away)} ${fleet.store.away.length > 1 ? 'are' : 'is'} away and gets your changes when it is back.`));
-  if (fleet.status.secured === false) all.push(banner('open', 'warn', OPEN));
-  for (const problem of fleet.store.problems) all.push(banner('store', 'warn', problem));
-  for (const [name, entry] of fleet.documents) if (entry.conflicts) all.push(...conflictBanners(name, entry));
-  const key = all.map(one => one.id).join('\n');
-  if ($('banners').dataset.key === key) return;
-  $('banners').dataset.key = key;
-  $('banners').replaceChildren(...all.map(one => one.make()));
+/** The sums of the time span, of everything or of one application. */
+export function Totals({ of: totals, unit = 'Requests', more = [] }) {
+  const { span } = useContext(Shared), { requests = 0, errors = 0 } = totals;
+  return html`
+    <section class="card totals" aria-label="Totals">
+      <div class="title"><h2>Last ${SPANS[span]}</h2><${SpanSwitch} /></div>
+      <${Figures} of=${[[unit, count(requests)], ['Failed', errors ? count(errors) : 'None', errors ? 'error' : ''],
+    ['Transfer', bytes(transfer(totals))], ...more]} />
+    </section>`;
 }
 
-const differences = changes => changes.slice(0, 3).map(one => `${one.path.slice(1).replaceAll('/', ' ').replaceAll('~1', '/')}: ${JSON.stringify(one.to ?? null)}`).join(', ');
-
-function conflictBanners(name, entry) {
-  const key = `${name} ${entry.revision} ${entry.conflicts}`;
-  if (!decisions.has(key)) {
-    decisions.set(key, []);
-    read(`${documentPath(name)}/conflicts`).then(({ current, conflicts }) => decisions.set(key, conflicts.map(one => banner('conflict', 'warn',
-      `Two people changed ${name} while the load balancers were apart. In use: the change by ${current.author} at ${moment(current.time)}. Not in use: that by ${one.author} at ${moment(one.time)}, with ${differences(one.changes) || 'nothing else'}.`,
-      [`Keep the one by ${current.author}`, () => decide(name, one.revision, true)], [`Use the one by ${one.author}`, () => decide(name, one.revision, false)]))),
-    () => decisions.delete(key));
-  }
-  return decisions.get(key);
+/** Where clients reach an application. A wildcard is no address that a browser could open. */
+export function Routes({ application: { urls = [], ports = [], 'url-count': all = urls.length }, most }) {
+  const shown = urls.slice(0, most), text = url => url.replace(/^https:\/\//, '').replace(/\/$/, '');
+  return html`
+    <div class="routes">
+      ${shown.map(url => /^https?:\/\/[^*]+$/.test(url) ? html`<a href=${url} target="_blank" rel="noopener noreferrer">${text(url)}</a>`
+    : html`<span>${text(url)}</span>`)}
+      ${all > shown.length && html`<span class="dim">and ${count(all - shown.length)} more</span>`}
+      ${ports.map(port => html`<span>Port ${port}</span>`)}
+      ${!all && !ports.length && html`<span class="dim">No route</span>`}
+    </div>`;
 }
 
-/** Keeps a row for each thing, and changes only texts. */
-function keepRows(parent, titles, things, key, make, update) {
-  if (!parent.firstChild) parent.append(heads(titles));
-  parent.rows ??= new Map();
-  const names = new Set(things.map(key));
-  for (const [name, ui] of parent.rows) {
-    if (!names.has(name)) {
-      ui.row.remove();
-      parent.rows.delete(name);
-    }
-  }
-  things.forEach((thing, i) => {
-    const name = key(thing);
-    if (!parent.rows.has(name)) parent.rows.set(name, make(thing));
-    const ui = parent.rows.get(name);
-    if (parent.children[i + 1] !== ui.row) parent.insertBefore(ui.row, parent.children[i + 1] ?? null);
-    update(ui, thing);
-  });
+export function Protection({ application: { protection = [], partly = [] } }) {
+  if (!protection.length) return html`<span class="dim">Public</span>`;
+  return html`<div class="tags">${protection.map(kind => html`
+    <span class="tag">${PROTECTION[kind] ?? kind}${partly.includes(kind) && ' (in part)'}</span>`)}</div>`;
 }
 
-const mark = () => el('span', { class: 'mark', role: 'cell' });
+export const isHttp = ({ protocol }) => !['tcp', 'tls', 'udp'].includes(protocol);
 
-export function showLoadBalancers() {
-  const names = fleet.loadBalancers.map(one => machine(one.name)), unique = new Set(names).size === names.length;
-  keepRows($('lbs'), [[''], ['Name'], ['Traffic', 'n'], ['Connections', 'n'], ['CPU', 'n'], ['Memory', 'n']], fleet.loadBalancers, one => one.id, one => {
-    const ui = { mark: mark(), share: bar(), connections: cell('n'), cpu: cell('n'), memory: cell('n') };
-    ui.row = el('div', { class: 'r', role: 'row' }, ui.mark, cell('cut', el('strong', { title: one.address }, unique ? machine(one.name) : one.name)), ui.share.cell, ui.connections, ui.cpu, ui.memory);
-    return ui;
-  }, (ui, one) => {
-    const well = one.answered && one.state === 'present';
-    ui.mark.dataset.level = well ? 'ok' : 'warn';
-    ui.mark.setAttribute('aria-label', well ? 'works' : 'does not answer');
-    setBar(ui.share, one.share ?? 0);
-    put(ui.connections, well ? String(one.connections) : 'no answer');
-    put(ui.cpu, well && one.cpu != null ? percent(one.cpu, 0) : '');
-    put(ui.memory, well ? megabytes(one['memory-bytes']) : '');
-  });
+function place({ redirect, machines = [], endpoints, 'endpoint-count': all = endpoints.length }) {
+  if (redirect) return lines('Redirect', `to ${redirect.replace(/^https:\/\/|\{path}|\{query}/g, '')}`);
+  if (!all) return html`<span class="dim">Nowhere</span>`;
+  const names = machines.length ? machines : endpoints.map(one => one.label);
+  const ready = endpoints.filter(one => one.state === 'fit').length;
+  return lines(names.length > 3 ? `${names.slice(0, 2).join(', ')} and others` : names.join(', '),
+    all > endpoints.length ? plural(all, 'endpoint') : all > 1 && `${ready} of ${all} ready`);
 }
 
-/** Machines with a backend: what runs there, and whether one can be taken out now. */
-export function showMachines() {
-  const found = new Map();
-  for (const app of fleet.applications) {
-    for (const one of app.endpoints) {
-      if (one.member === 'static' || !machine(one.member)) continue;
-      const name = host(one.member), known = found.get(name) ?? { name, member: one.member, apps: new Set(), inFlight: 0 };
-      known.apps.add(app.name);
-      known.inFlight += one['in-flight'] ?? 0;
-      found.set(name, known);
-    }
-  }
-  const all = [...found.values()].sort((a, b) => a.name.localeCompare(b.name));
-  $('t-machines').parentNode.hidden = $('machines').hidden = !all.length;
-  keepRows($('machines'), [['Name'], ['Applications'], ['In flight', 'n'], ['']], all, one => one.name, one => {
-    const ui = { apps: cell('cut'), inFlight: cell('n') };
-    ui.act = button('', () => (actions.machineOut(ui.member) ? actions.enableMachine : actions.drainMachine)(ui.member));
-    ui.row = el('div', { class: 'r', role: 'row' }, cell('cut', el('strong', {}, one.name)), ui.apps, ui.inFlight, cell('n', ui.act));
-    return ui;
-  }, (ui, one) => {
-    ui.member = one.member;
-    const out = actions.machineOut(one.member);
-    put(ui.apps, out ? one.inFlight ? 'Out of service, still busy' : 'Out of service, safe to stop' : [...one.apps].join(', '));
-    ui.apps.title = [...one.apps].join('\n');
-    put(ui.inFlight, String(one.inFlight));
-    put(ui.act, out ? 'Put back…' : 'Take out…');
-    ui.act.setAttribute('aria-label', out ? `Put ${one.name} back into service` : `Take ${one.name} out of service`);
-  });
+function traffic(application) {
+  const { total = {}, trend = [] } = application, unit = isHttp(application) ? 'request' : 'connection';
+  if (!total.requests && !transfer(total)) return html`<span class="dim">No ${unit}s</span>`;
+  const below = html`${bytes(transfer(total))}${total.errors > 0 && html`, <span class="error">${count(total.errors)} failed</span>`}`;
+  return html`<div class="traffic"><${Trend} values=${trend} />${lines(plural(total.requests ?? 0, unit), below)}</div>`;
+}
+
+function name(application) {
+  const { mark, note } = stateOf(application);
+  return named(mark, html`<a href=${applicationLink(application.name)}>${application.name}</a>`,
+    html`<${Routes} application=${application} most=${1} />`, note && html`<small class=${mark}>${note}</small>`);
+}
+
+function Applications({ query }) {
+  const { site, span } = useContext(Shared), page = Math.floor(query.page) || 1, pages = Math.ceil(site.matched / PAGE_SIZE);
+  const turn = (text, to) => html`<button type="button" disabled=${to < 1 || to > Math.max(pages, page - 1)} onClick=${() => setQuery({ page: to })}>${text}</button>`;
+  const tools = html`<${Filter} label="Filter" value=${query.filter} />${useCanChange() && html`<a class="button main" href="#/add">Add application</a>`}`;
+  return html`
+    <${Card} id="applications" title="Applications" tools=${tools}>
+      <${Table} rows=${site.applications} rowKey=${one => one.name} none="No application fits." columns=${[
+    ['Application', name],
+    ['Runs on', place],
+    ['Protection', application => html`<${Protection} application=${application} />`],
+    [`Last ${SPANS[span]}`, traffic],
+    ['Last request', ({ 'last-request': time }) => time ? ago(time) : html`<span class="dim">None yet</span>`, 'number'],
+  ]} />
+      ${(pages > 1 || page > 1) && html`
+        <div class="buttons">${turn('Previous', page - 1)}<span>Page ${page} of ${count(pages)}</span>${turn('Next', page + 1)}</div>`}
+    <//>`;
+}
+
+function Welcome() {
+  const { site } = useContext(Shared);
+  return html`
+    ${site.problems.length > 0 && html`<${Headline} />`}
+    <section class="card welcome" id="empty">
+      <img src="/console/icon.svg" alt="" width="64" height="64" />
+      ${site.problems.length ? html`<h2>No application yet</h2>` : html`<h1>No application yet</h1>`}
+      <p>The load balancer on ${site.self} is ready. Give it a domain and the port of an application, on this machine or on another one.</p>
+      ${useCanChange() && html`<a class="button main" href="#/add">Add your first application</a>`}
+      <p class="dim">In a terminal, the same is <code>scrimp add blog=3000,blog.example.com</code></p>
+    </section>`;
+}
+
+export function OverviewPage({ route }) {
+  const { totals } = useContext(Shared).site, slowest = totals['p95-seconds'];
+  if (!totals.applications) return html`<${Welcome} />`;
+  return html`
+    <div class="columns state">
+      <${Headline} />
+      <${Totals} of=${totals} more=${[slowest != null && ['95 % within', duration(slowest)]]} />
+    </div>
+    <${Applications} query=${route.query} />
+    <div class="columns">
+      <div><${TrafficCard} /><${FlowCard} /></div>
+      <${RecentEvents} />
+    </div>`;
 }

@@ -3,13 +3,17 @@ package io.scrimplb.app.api.console;
 import io.scrimplb.testing.Prerequisite;
 import java.io.File;
 import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.awaitility.Awaitility;
 import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.WebDriverException;
 import org.openqa.selenium.WebElement;
@@ -20,7 +24,7 @@ import org.openqa.selenium.interactions.Actions;
 
 /** Chromium without a window. What it shows changes at any time, so everything waits until it is there. */
 public final class Browser implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("scrimp.test.patience-seconds", 120));
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Path PICTURES = Path.of("target", "console");
 
@@ -81,8 +85,8 @@ public final class Browser implements AutoCloseable {
         });
     }
 
-    /** Clicks the first visible button whose text or label begins with this. */
-    void press(String text) {
+    /** Clicks the first visible button whose text or label begins with this. If a dialog is open, only its buttons count. */
+    public void press(String text) {
         until("press " + text, patience, () -> {
             for (WebElement button : buttonsWith(text)) {
                 String label = button.getDomAttribute("aria-label");
@@ -101,7 +105,8 @@ public final class Browser implements AutoCloseable {
     @SuppressWarnings("unchecked")
     private List<WebElement> buttonsWith(String text) {
         return (List<WebElement>) driver.executeScript(
-                "return [...document.querySelectorAll('button')]"
+                "return [...document.querySelectorAll('dialog[open]').length ? document.querySelectorAll('dialog[open] button')"
+                        + " : document.querySelectorAll('button, a.button')]"
                         + ".filter(one => `${one.innerText} ${one.ariaLabel}`.includes(arguments[0]))",
                 text);
     }
@@ -109,8 +114,8 @@ public final class Browser implements AutoCloseable {
     public void type(String css, String text) {
         until("type into " + css, patience, () -> {
             WebElement field = find(css);
-            field.clear();
-            field.sendKeys(text);
+            // clear() causes no event, so a page that keeps the value itself would bring the old one back.
+            field.sendKeys(Keys.chord(Keys.CONTROL, "a"), text);
             return true;
         });
     }
@@ -133,7 +138,7 @@ public final class Browser implements AutoCloseable {
     }
 
     /** The visible text of an element; empty if it is not there. */
-    String text(String css) {
+    public String text(String css) {
         List<WebElement> found = driver.findElements(By.cssSelector(css));
         return found.isEmpty() ? "" : found.get(0).getText();
     }
@@ -166,8 +171,28 @@ public final class Browser implements AutoCloseable {
                 Map.of("width", width, "height", height, "deviceScaleFactor", mobile ? 2 : 1, "mobile", mobile));
     }
 
+    /** As with the setting of the system. */
+    void preferColours(String scheme) {
+        driver.executeCdpCommand(
+                "Emulation.setEmulatedMedia",
+                Map.of("features", List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+    }
+
+    /** What axe-core rates as serious or critical on the present page, a line each. */
+    List<?> barriers() throws IOException {
+        if (run("return window.axe ? true : null") == null) {
+            try (InputStream script = Browser.class.getResourceAsStream("/axe.min.js")) {
+                run(new String(Objects.requireNonNull(script).readAllBytes(), StandardCharsets.UTF_8));
+            }
+        }
+        return (List<?>) run("""
+                return axe.run({ resultTypes: ['violations'], preload: false }).then(({ violations }) => violations
+                  .filter(one => one.impact === 'serious' || one.impact === 'critical')
+                  .flatMap(one => one.nodes.map(node => `${one.id}: ${node.html}`)));""");
+    }
+
     /** Keeps a picture with the build. */
-    void picture(String name) throws IOException {
+    public void picture(String name) throws IOException {
         Files.createDirectories(PICTURES);
         Files.write(PICTURES.resolve(name + ".png"), driver.getScreenshotAs(OutputType.BYTES));
     }

@@ -106,17 +106,23 @@ final class ConsoleCluster implements AutoCloseable {
 
     /** Sends a request to an application, as a client does, and returns the status. */
     int request(String application, String path) throws IOException {
+        return Integer.parseInt(response(application, path, "").substring(9, 12));
+    }
+
+    /** The whole response. @param headers further lines of the request, each with its end */
+    String response(String application, String path, String headers) throws IOException {
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
             client.getOutputStream()
-                    .write(("GET " + path + " HTTP/1.1\r\nHost: " + application + ".test\r\nConnection: close\r\n\r\n")
+                    .write(("GET " + path + " HTTP/1.1\r\nHost: " + application + ".test\r\n" + headers
+                                    + "Connection: close\r\n\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
-            String response = new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-            return Integer.parseInt(response.substring(9, 12));
+            client.setSoTimeout(60_000);
+            return new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
         }
     }
 
     /** Starts an application. Paths that begin with {@code /broken} get an error. Returns its port. */
-    private int application() throws IOException {
+    int application() throws IOException {
         HttpServer server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
         server.createContext("/", exchange -> {
             byte[] body = "hello".getBytes(StandardCharsets.UTF_8);

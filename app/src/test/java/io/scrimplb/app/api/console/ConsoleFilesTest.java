@@ -17,7 +17,7 @@ class ConsoleFilesTest {
     private static final Pattern NAMED = Pattern.compile("(?:'\\./|\"/console/)([\\w.-]+)[\"']");
     /** Whatever could turn text of a member, a client or an operator into markup or code. */
     private static final Pattern MARKUP = Pattern.compile(
-            "innerHTML|outerHTML|insertAdjacentHTML|document\\.write|DOMParser|createContextualFragment|srcdoc|\\beval\\(|new Function");
+            "[iI]nnerHTML|outerHTML|insertAdjacentHTML|document\\.write|DOMParser|createContextualFragment|srcdoc|\\beval\\(|new Function");
 
     private static final Pattern INLINE = Pattern.compile("<style|\\sstyle=|<script>|\\son\\w+=|javascript:|https?://");
 
@@ -25,7 +25,7 @@ class ConsoleFilesTest {
     void thePageHasAllFilesThatItNamesAndNoOthers() throws IOException {
         Set<String> named = new TreeSet<>(named(page()));
         for (String name : ConsoleFiles.FILES.keySet()) {
-            if (!name.startsWith("uplot")) {
+            if (isOurs(name)) {
                 named.addAll(named(text(name)));
             }
         }
@@ -44,7 +44,7 @@ class ConsoleFilesTest {
     @Test
     void scriptsNeverTurnTextIntoMarkup() throws IOException {
         for (String name : ConsoleFiles.FILES.keySet()) {
-            if (name.endsWith(".js") && !name.startsWith("uplot")) {
+            if (name.endsWith(".js") && isOurs(name)) {
                 assertThat(text(name)).as(name).doesNotContainPattern(MARKUP);
             }
         }
@@ -53,6 +53,11 @@ class ConsoleFilesTest {
     @Test
     void thePageNeedsNothingInlineAndNothingFromOtherPlaces() throws IOException {
         assertThat(page()).doesNotContainPattern(INLINE);
+    }
+
+    /** The files of libraries lie outside of this package. */
+    private static boolean isOurs(String name) {
+        return !ConsoleFiles.FILES.get(name).place().startsWith("/");
     }
 
     private static Set<String> named(String text) {

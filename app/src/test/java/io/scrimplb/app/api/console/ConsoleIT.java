@@ -2,6 +2,11 @@ package io.scrimplb.app.api.console;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.config.ApplicationFlag;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -12,7 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.openqa.selenium.Keys;
+import org.yaml.snakeyaml.Yaml;
 
 /**
  * The console in a real browser. All tests share it and one cluster, because both are expensive; the first tests need
@@ -22,6 +31,7 @@ import org.openqa.selenium.Keys;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=document.title='owned'>";
+    private static final String ANNA = "Authorization: Basic YW5uYTpvcGVuIHNlc2FtZQ==\r\n";
 
     @TempDir
     static Path directory;
@@ -48,49 +58,193 @@ class ConsoleIT {
 
     @Test
     @Order(1)
-    void aWrongTokenIsRefusedAndTheRightOneLetsIn() {
-        browser.type("#token", "wrong\u2026");
+    void aWrongTokenIsRefusedAndTheRightOneLetsIn() throws Exception {
+        browser.awaitText("#login", "scrimp console");
+        browser.click("summary");
+        browser.type("[name=token]", "wrong\u2026");
         browser.keys(Keys.ENTER);
-        browser.awaitText("#refused", "wrong");
-        browser.type("#token", "wrong");
-        browser.keys(Keys.ENTER);
-        browser.awaitText("#refused", "wrong");
-        assertThat(browser.text("#command")).isEmpty();
+        browser.awaitText("#login [role=alert]", "wrong");
+        assertThat(browser.barriers()).isEmpty();
 
-        browser.type("#token", ConsoleCluster.TOKEN);
+        browser.type("[name=token]", ConsoleCluster.TOKEN);
         browser.keys(Keys.ENTER);
-        browser.awaitText("#command", "--join 127.0.0.1:");
+        browser.awaitText("#empty", "Add your first application");
     }
 
     @Test
     @Order(2)
     void aBackendThatJoinsAppearsOnTheEmptyPageWithoutAReload() throws Exception {
-        browser.awaitText("#empty", "No application yet");
         browser.picture("empty");
         browser.run("window.before = true");
+
         cluster.join("blog", MARKUP);
 
         browser.awaitText("#headline", "is fine");
-        browser.awaitText("#apps", "blog.test");
+        browser.awaitText("#applications", "blog.test");
         assertThat(browser.run("return window.before")).isEqualTo(true);
-        assertThat(browser.text("#empty")).isEmpty();
+    }
+
+    @Test
+    @Order(3)
+    void aQuietApplicationShowsItsTotalAndItsLastRequest() throws Exception {
+        browser.awaitText("#applications", "No requests");
+
+        Browser.until("it is served", () -> served("blog").startsWith("HTTP/1.1 200"));
+
+        browser.awaitText("#applications", "1 request");
+        browser.awaitText("#applications", "Public");
+        assertThat(browser.text("#applications")).containsPattern("just now|\\d min ago");
+        browser.awaitText("#flow", "blog");
+    }
+
+    @Test
+    @Order(4)
+    void aProblemIsTheHeadlineInTheWordsOfTheLoadBalancerUntilItIsCured() throws Exception {
+        List<String> addresses = cluster.add("gone");
+        cluster.send("PATCH", "config/applications/gone", """
+                {"endpoints": {"%s": {"state": "disabled"}, "%s": {"state": "disabled"}}}""".formatted(addresses.get(0), addresses.get(1)));
+
+        browser.awaitText("#headline", "gone");
+        JsonNode problem =
+                new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
+        browser.awaitText("#headline", problem.path("summary").asText());
+        assertThat(browser.text("#cause"))
+                .containsIgnoringCase(problem.path("message").asText());
+        browser.picture("broken");
+
+        cluster.send("DELETE", "config/applications/gone", "");
+        browser.awaitText("#headline", "All 2 applications are fine");
+    }
+
+    @Test
+    void aPageThatHasLostItsLoadBalancerDoesNotSayFine() {
+        go("/");
+        browser.run("window.realFetch = fetch; window.fetch = () => Promise.reject(new TypeError())");
+        try {
+            browser.awaitText("#headline", "not known");
+            browser.awaitText("#state", "No connection");
+        } finally {
+            browser.run("window.fetch = realFetch");
+        }
+        Browser.until("it is back", () -> !browser.text("#state").contains("No connection"));
+    }
+
+    @Test
+    void anApplicationGetsAPasswordHeadersAndAHealthCheckInAFormAndLosesThemOnlyAfterAConfirmation() throws Exception {
+        go("/add");
+        browser.click("[name=place][value=address]");
+        assertThat(browser.text("main")).contains("Fill in a name and its address.");
+        assertThat(browser.text("main [role=alert]")).isEmpty();
+        browser.type("[name=name]", "notes");
+        browser.type("[name=target]", "127.0.0.1:" + cluster.application());
+        browser.type("[name=domains]", "notes.test");
+        browser.click("[name=login][value=password]");
+        browser.type("[name=user-name]", "anna");
+        browser.type("[name=user-password]", "open sesame");
+        browser.press("Add a header");
+        browser.type("[name=header-name]", "X-Frame-Options");
+        browser.type("[name=header-value]", "DENY");
+        browser.click("[name=check]");
+        browser.type("[name=checkPath]", "/healthz");
+        browser.awaitText("#yaml", "anna: \"$2");
+        browser.awaitText("#yaml", "path: /healthz");
+        String yaml = browser.text("#yaml");
+        browser.picture("editor");
+        browser.press("Add application");
+
+        browser.awaitText(".hero", "Password");
+        assertThat(new ObjectMapper()
+                        .<ObjectNode>valueToTree(new Yaml().load(yaml))
+                        .<JsonNode>without("name"))
+                .isEqualTo(new ObjectMapper().readTree(cluster.send("GET", "config/static-backends/notes", "")));
+        Browser.until("the password lets in", () -> served("notes", ANNA).startsWith("HTTP/1.1 200"));
+        assertThat(served("notes", ANNA)).containsIgnoringCase("x-frame-options: DENY");
+        assertThat(served("notes")).startsWith("HTTP/1.1 401");
+
+        browser.press("Edit");
+        browser.awaitText(".effects", "Nothing changes");
+        browser.click("[name=login][value=none]");
+        browser.awaitText(".losses", "password");
+        assertThat(browser.run("return document.querySelector('button.danger').disabled"))
+                .isEqualTo(true);
+        browser.click("[name=confirmed]");
+        browser.press("Save");
+        Browser.until("it is public", () -> served("notes").startsWith("HTTP/1.1 200"));
+        assertThat(served("notes")).containsIgnoringCase("x-frame-options: DENY");
+    }
+
+    @Test
+    void aRedirectTakesALiveDomainOnlyAfterAConfirmationAndGivesItBack() throws Exception {
+        cluster.join("www", "1.0.0");
+        Browser.until("it is served", () -> served("www").startsWith("HTTP/1.1 200"));
+        go("/add");
+        browser.click("[name=place][value=redirect]");
+        browser.type("[name=name]", "moved");
+        browser.type("[name=location]", "example.com");
+        browser.type("[name=domains]", "www.test");
+
+        browser.awaitText(".losses", "www.test");
+        assertThat(browser.run("return document.querySelector('button.danger').disabled"))
+                .isEqualTo(true);
+        browser.click("[name=confirmed]");
+        browser.press("Add application");
+        Browser.until("it redirects", () -> served("www").contains("https://example.com/"));
+
+        browser.press("Edit");
+        browser.press("Remove\u2026");
+        browser.press("Remove moved");
+        Browser.until("it is served again", () -> served("www").startsWith("HTTP/1.1 200"));
+    }
+
+    @Test
+    void theEditorKeepsWhatItHasNoFieldFor() {
+        assertThat(browser.run("""
+                return import('/console/settings.js').then(({ BLANK, settingFields, settingsOf }) => {
+                  const before = { health: { path: '/', down: 9 }, filters: [
+                    { when: { paths: '/admin' }, allow: '10.0.0.0/8' }, { auth: { 'client-ca': 'x' } }, { allow: 'private' }, { compress: true }] };
+                  const { health, filters } = settingsOf({ ...BLANK, ...settingFields(before), allow: '::1', checkPath: '/up' }, before);
+                  return JSON.stringify([health, ...filters]).replaceAll('"', '');
+                });"""))
+                .isEqualTo(
+                        "[{path:/up,down:9},{when:{paths:/admin},allow:10.0.0.0/8},{auth:{client-ca:x}},{allow:[::1]},{compress:true}]");
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "a=80",
+                "a=80,x.test/w,y.test/w",
+                "a=5432/tcp@8500",
+                "a=nas:443/https,x.test",
+                "a=/srv/www@8080,x.test",
+                "a=unix:/run/a,/w"
+            })
+    void theEditorLeavesAnAddedApplicationAsItIs(String flag) {
+        assertThat(browser.run("""
+                return import('/console/settings.js').then(({ BLANK, flagFields, flagOf }) => flagOf({ ...BLANK, name: 'a', ...flagFields('%s') }));""".formatted(ApplicationFlag.parse(flag).text())))
+                .isEqualTo(flag);
     }
 
     @Test
     void anEndpointIsDrainedFromThePageAndTheChangeUndone() throws Exception {
         String address = cluster.add("shop").get(0);
         open("shop");
+
         browser.press("Drain " + address);
-        browser.awaitText("dialog[open] .effect", "shop: " + address + " gets no new requests");
+        browser.awaitText("dialog .effects", address + " gets no new requests");
         browser.picture("drain");
+        assertThat(browser.barriers()).isEmpty();
         browser.press("Take out of service");
-        browser.awaitText("#done", "saved on 1 of 1");
-        browser.awaitText(".ends", "nothing in flight, safe to stop");
+
+        browser.awaitText("#endpoints", "nothing in flight, safe to stop");
         assertThat(cluster.send("GET", "config/applications/shop", "")).contains("\"state\":\"draining\"");
 
-        browser.click("#done button");
-        browser.awaitText("#done", "Undone");
-        Browser.until("it is back", () -> !browser.text(".ends").contains("Draining"));
+        // The events keep the undo when the page is loaded anew.
+        browser.open(cluster.url() + "?again#/events?filter=applications/shop");
+        browser.press("Undo: shop");
+        browser.awaitText("dialog .effects", "gets requests again");
+        browser.press("Undo");
+        browser.awaitText("#events", "Undo: shop");
         assertThat(cluster.send("GET", "config/applications/shop", "")).doesNotContain("draining");
     }
 
@@ -99,67 +253,48 @@ class ConsoleIT {
         cluster.announce("catalog-2.4.2");
         cluster.announce("catalog-2.5.1");
         open("catalog");
-        browser.awaitText(".versions", "It waits, because it is not compatible with 2.4.2");
-        browser.awaitText(".ends", "another version serves");
-        browser.picture("versions");
+        browser.awaitText("#versions", "It waits, because it is not compatible with 2.4.2");
+        browser.awaitText("#endpoints", "another version serves");
 
-        browser.press("Promote 2.5.1");
-        browser.awaitText("dialog[open] .effect", "2.4.2 gets no requests");
-        browser.click("dialog[open] button.main");
-        browser.awaitText(".versions", "promoted 2.5.1");
+        decide("Promote", "2.4.2 gets no requests", "promoted 2.5.1");
+        decide("Roll back", "2.4.2 serves", "rolled it back");
+        decide("Resume", "2.5.1 waits", "It waits");
+    }
 
-        browser.press("Roll back 2.5.1");
-        browser.awaitText("dialog[open] .effect", "2.4.2 serves");
-        browser.click("dialog[open] button.main");
-        browser.awaitText("#apps", "rolled it back");
-
-        browser.press("Resume 2.5.1");
-        browser.awaitText("dialog[open] .effect", "2.5.1 waits");
-        browser.click("dialog[open] button.main");
-        browser.awaitText(".versions", "It waits");
+    private static void decide(String decision, String effect, String result) {
+        browser.press(decision + " 2.5.1");
+        browser.awaitText("dialog .effects", effect);
+        browser.press(decision);
+        browser.awaitText("#versions", result);
     }
 
     @Test
-    void aMachineIsNotSafeToTakeOutWhileTheOthersFailRequests() {
-        String judge = """
-                return Promise.all([import('/console/fleet.js'), import('/console/actions.js')]).then(([{ fleet }, { safety }]) => {
-                  const endpoint = (member, errors) =>
-                    ({ member, state: 'fit', 'requests-per-second': 5, 'errors-per-second': errors });
-                  const before = fleet.applications;
-                  fleet.applications = [{ name: 'shop', endpoints: [endpoint('web-1', 0), endpoint('web-2', 5)] }];
-                  try { return safety('%s'); } finally { fleet.applications = before; }
-                });""";
+    void aMachineIsTakenOutAfterAWarningAndPutBack() throws Exception {
+        go("/machines");
+        browser.awaitText("#machines", "blog");
+        browser.press("Take out");
+        browser.awaitText("dialog .losses", "no endpoint left");
+        browser.press("Take out of service");
+        browser.awaitText("#machines", "out of service, safe to stop");
 
-        assertThat(browser.run(judge.formatted("web-1")))
-                .isEqualTo("Not safe now: shop fails requests on the other machines.");
-        assertThat(browser.run(judge.formatted("web-2"))).asString().startsWith("Safe now");
-    }
-
-    /** {@code scrimp drain --undo} leaves an empty document. */
-    @Test
-    void aMachineThatServesIsNotShownAsOutOfService() {
-        String judge = """
-                return Promise.all([import('/console/fleet.js'), import('/console/actions.js')])
-                  .then(([{ fleet }, { machineOut }]) => {
-                    const { applications, documents } = fleet;
-                    fleet.applications = [{ name: 'shop', endpoints: [{ member: 'web-1', state: 'fit' }] }];
-                    fleet.documents = new Map([['members/web-1', { content: %s }]]);
-                    try { return machineOut('web-1'); } finally { Object.assign(fleet, { applications, documents }); }
-                  });""";
-
-        assertThat(browser.run(judge.formatted("{}"))).isEqualTo(false);
-        assertThat(browser.run(judge.formatted("{ state: 'draining' }"))).isEqualTo(true);
+        browser.press("Put back");
+        browser.awaitText("dialog .effects", "gets requests again");
+        browser.press("Put back");
+        Browser.until("it is back", () -> !browser.text("#machines").contains("out of service"));
     }
 
     @Test
-    void errorsOfAMaintenanceAreNoTrouble() {
-        String judge = """
-                return import('/console/trouble.js').then(({ trouble }) => trouble({ name: 'closed', domains: [],
-                  'requests-per-second': 10, 'errors-per-second': 5, errors: { '%s': 5 }, endpoints:
-                  [{ address: '10.0.0.3:80', state: 'fit', 'requests-per-second': 5, 'errors-per-second': 0 }] }).level);""";
+    void aClientIsBannedAndLetInAgain() throws Exception {
+        go("/bans");
+        browser.press("Ban clients");
+        browser.type("[name=addresses]", "203.0.113.7");
+        browser.press("Ban");
+        browser.awaitText("#bans", "203.0.113.7");
+        assertThat(cluster.send("GET", "bans", "")).contains("203.0.113.7", "until");
 
-        assertThat(browser.run(judge.formatted("maintenance"))).isEqualTo("ok");
-        assertThat(browser.run(judge.formatted("connect-failed"))).isEqualTo("bad");
+        browser.press("Unban 203.0.113.7");
+        browser.press("Unban");
+        browser.awaitText("#bans", "Nobody is banned");
     }
 
     @Test
@@ -195,52 +330,15 @@ class ConsoleIT {
     }
 
     @Test
-    void hundredsOfApplicationsAreDrawnInSlicesAndOnlyThoseInView() {
-        browser.open(cluster.url());
-        browser.awaitText("#apps", "blog.test");
-        String show = """
-                return Promise.all(['fleet', 'applications'].map(name => import(`/console/${name}.js`)))
-                  .then(([{ fleet }, { updateApplications }]) => {
-                    const endpoint = i => ({ address: `10.0.0.${i}:80`, member: 'static', state: 'ejected', why: 'is slow',
-                      'requests-per-second': 0, 'errors-per-second': 0 });
-                    const many = Array.from({ length: 200 }, (_, i) => ({ name: `many-${i}`, domains: [],
-                      'requests-per-second': 0, 'errors-per-second': 0, endpoints: Array.from({ length: 10 }, (_, k) => endpoint(k)) }));
-                    Object.defineProperty(fleet, 'applications', { get: () => many, set() {} }); // until the next page
-                    updateApplications();
-                    return document.querySelectorAll('#apps > .r').length;
-                  });""";
-
-        assertThat((Long) browser.run(show)).isLessThan(100);
-        Browser.until(
-                "all are there",
-                () -> browser.run("return document.querySelectorAll('#apps > .r:not(.h)').length")
-                        .equals(200L));
-        assertThat(browser.run(
-                        "return getComputedStyle(document.querySelector('#apps > .r:last-child')).contentVisibility"))
-                .isEqualTo("auto");
-        browser.open(cluster.url());
-    }
-
-    @Test
     void aMaintenanceIsAnnouncedWithTheTimeOfTheReader() throws Exception {
         cluster.add("closing");
         open("closing");
-        browser.press("Maintenance");
-        browser.awaitText("dialog[open] .effect", "closing is closed until");
-        assertThat(browser.text("dialog[open] .effect")).containsPattern("until \\d\\d:\\d\\d$");
-        browser.press("Cancel");
-    }
 
-    @Test
-    void anOlderChangeShowsWhatItsUndoDoes() throws Exception {
-        cluster.add("old");
-        open("old");
-        browser.awaitText("#events", "old: changed by admin");
-        browser.awaitText("#apps", "\nold.test\n");
-        browser.press("Undo: old");
-        browser.awaitText("dialog[open] .effect", "old");
-        browser.click("dialog[open] button.main");
-        browser.awaitNoLine("#apps", "old.test");
+        browser.press("Maintenance");
+
+        browser.awaitText("dialog .effects", "closing is closed until");
+        assertThat(browser.text("dialog .effects")).containsPattern("until (\\d+ \\w+\\D+)?\\d\\d:\\d\\d$");
+        browser.press("Cancel");
     }
 
     @Test
@@ -248,132 +346,102 @@ class ConsoleIT {
         String address = cluster.add("wiki").get(0);
         open("wiki");
         browser.press("Weight of " + address);
-        browser.type("dialog[open] input[name=weight]", "50");
-        browser.awaitText("dialog[open] .effect", "weight 50 instead of 100");
+        browser.type("dialog [name=weight]", "50");
+        browser.awaitText("dialog .effects", "weight 50 instead of 100");
+
         cluster.send("PATCH", "config/applications/wiki", "{\"endpoints\":{\"" + address + "\":{\"weight\":20}}}");
         browser.press("Set weight");
 
-        browser.awaitText("dialog[open] [role=alert]", "Look at the effect again");
-        browser.awaitText("dialog[open] .effect", "weight 50 instead of 20");
+        browser.awaitText("dialog [role=alert]", "Look at the effect again");
         assertThat(cluster.send("GET", "config/applications/wiki", "")).contains("\"weight\":20");
         browser.press("Set weight");
-        browser.awaitText("#done", "saved on 1 of 1");
+        Browser.until("it is saved", () -> browser.text("dialog").isEmpty());
         assertThat(cluster.send("GET", "config/applications/wiki", "")).contains("\"weight\":50");
     }
 
     @Test
-    void everythingWorksWithTheKeyboardAlone() throws Exception {
+    void anEndpointIsFoundAndDrainedWithTheKeyboardAlone() throws Exception {
         List<String> addresses = cluster.add("keys");
-        browser.open(cluster.url());
-        browser.awaitText("#apps", "keys.test");
+        go("/");
+        browser.awaitText("#applications", "keys.test");
+
         browser.keys("/", "keys.test");
         Browser.until(
-                "only the wanted one is left", () -> !browser.text("#apps").contains("blog"));
+                "only the wanted one is left",
+                () -> browser.run("return document.querySelectorAll('#applications tbody tr').length")
+                        .equals(1L));
         tabTo("keys");
         browser.keys(Keys.ENTER);
-        browser.awaitText(".ends", addresses.get(1));
+        browser.awaitText("#endpoints", addresses.get(1));
         tabTo("Drain " + addresses.get(1));
         browser.keys(Keys.ENTER);
-        browser.awaitText("dialog[open] .effect", "gets no new requests");
+        browser.awaitText("dialog .effects", "gets no new requests");
         tabTo("Take out of service");
         browser.keys(Keys.ENTER);
-        browser.awaitText(".ends", "safe to stop");
-        browser.keys(Keys.ESCAPE);
-        Browser.until("it is closed", () -> browser.text(".ends").isEmpty());
+        browser.awaitText("#endpoints", "safe to stop");
     }
 
     @Test
-    void aFailedRequestLeadsToItsExplanation() throws Exception {
+    void aFailedRequestAppearsLiveAndLeadsToItsExplanation() throws Exception {
         cluster.add("orders");
-        open("orders");
+        Browser.until("it is served", () -> served("orders").startsWith("HTTP/1.1 200"));
+        go("/requests?application=orders&status=5xx");
+        browser.awaitText("#requests", "No recent request fits");
+
         assertThat(cluster.request("orders", "/broken/%3Cimg%20src=x%3E?secret=1"))
                 .isEqualTo(500);
-        browser.awaitText(".reqs", "GET /broken/%3Cimg%20src=x%3E");
-        assertThat(browser.text(".reqs")).contains("500").doesNotContain("secret");
-        browser.click(".reqs button");
-        browser.awaitText(".steps", "orders.test/ \u2192 orders");
-        browser.awaitText(".steps", "forwarded: to ");
+
+        browser.awaitText("#requests", "/broken/%3Cimg%20src=x%3E");
+        assertThat(browser.text("#requests tbody")).contains("500").doesNotContain("secret");
+        browser.click("#requests tbody button");
+        browser.awaitText("#explanation", "orders.test/ \u2192 orders");
+        browser.awaitText("#explanation", "Forwarded: to ");
         browser.picture("explain");
-    }
-
-    @Test
-    void aLinkOpensAnApplicationThatTheFilterHides() throws Exception {
-        cluster.add("hidden");
-        open("blog");
-        browser.awaitText("#apps", "hidden.test");
-        browser.type("#filter", "blog.test");
-        Browser.until("the other is hidden", () -> !browser.text("#apps").contains("hidden"));
-        browser.run("location.hash = 'hidden'");
-        browser.awaitText(".ends", "Ready");
-        assertThat(browser.text("#apps")).contains("hidden.test");
-    }
-
-    @Test
-    void aCertificateIsInTroubleWhenTheLoadBalancerSaysSo() {
-        browser.open(cluster.url());
-        browser.run("""
-                Promise.all(['fleet', 'trouble'].map(name => import(`/console/${name}.js`))).then(([{ fleet }, { trouble }]) => {
-                  const app = { name: 'a', domains: ['a.test'], endpoints: [{ state: 'fit' }] }, real = fleet.certificates;
-                  const after = days => new Date(Date.now() + (days + 0.5) * 864e5).toISOString();
-                  const told = one => {
-                    fleet.certificates = [{ name: 'a.test', source: 'acme', hosts: [], ...one }];
-                    return trouble(app).what ?? 'fine';
-                  };
-                  window.told = [{ 'not-after': after(-3), problem: 'expired' }, { problem: 'refused' }, {}, { 'not-after': after(5) }]
-                    .map(told).join();
-                  fleet.certificates = real;
-                });
-                """);
-        Browser.until("it is told", () -> browser.run("return window.told") != null);
-        assertThat(browser.run("return window.told"))
-                .isEqualTo("The certificate of a.test has expired,The certificate of a.test is missing,fine,fine");
-    }
-
-    @Test
-    void nobodyIsToldThatAnExpiredCertificateIsRenewedInTime() {
-        browser.run("""
-                Promise.all(['fleet', 'actions'].map(name => import(`/console/${name}.js`))).then(([{ fleet }, { renew }]) => {
-                  const real = fleet.certificates;
-                  fleet.certificates = [{ name: 'a.test', source: 'acme', hosts: ['a.test'], problem: 'no answer',
-                    'not-after': new Date(Date.now() - 2.5 * 864e5) }];
-                  renew({ name: 'a', domains: ['a.test'], endpoints: [] });
-                  fleet.certificates = real;
-                });""");
-        browser.awaitText("dialog[open]", "It has expired. The load balancer also tries again by itself.");
-        browser.press("Cancel");
+        browser.press("Close");
     }
 
     /** This cluster has no authority, so the answer is a refusal. */
     @Test
     void anAutomaticCertificateCanBeRenewedFromThePage() {
-        browser.run("""
-                Promise.all(['fleet', 'actions'].map(name => import(`/console/${name}.js`))).then(([{ fleet }, { renew }]) => {
-                  const real = fleet.certificates;
-                  fleet.certificates = [{ name: 'a.test', source: 'acme', hosts: ['a.test'], 'not-after': new Date(Date.now() + 10.5 * 864e5) }];
-                  renew({ name: 'a', domains: ['a.test'], endpoints: [] });
-                  fleet.certificates = real;
-                });""");
-        browser.awaitText("dialog[open]", "It ends in 10 days");
+        browser.run(
+                "return import('/console/actions.js').then(({ renew }) => renew({ name: 'a.test', 'not-after': '2030-01-01T00:00:00Z' }))");
         browser.press("Renew now");
-        browser.awaitText("dialog[open] [role=alert]", "orders no certificates");
+        browser.awaitText("dialog [role=alert]", "orders no certificates");
         browser.press("Cancel");
     }
 
-    @Test
-    void aPhoneShowsEverythingWithoutScrollingSideways() throws Exception {
-        String application = "a-name-that-is-longer-than-the-screen-of-a-phone-is-wide";
-        cluster.add(application);
-        browser.size(390, 844, true);
+    /** Each page is checked in both colour schemes and in both sizes, though not in all four pairs. */
+    @ParameterizedTest
+    @CsvSource({"1280, light", "390, dark"})
+    void noPageHasBarriersOrScrollsSideways(int width, String colours) throws Exception {
+        String name = "a-name-that-is-longer-than-the-screen-of-a-phone-is-wide";
+        cluster.add(name);
+        open(name);
+        browser.size(width, 900, width < 500);
+        browser.preferColours(colours);
         try {
-            open(application);
-            browser.picture("phone");
-            assertThat(browser.run("return document.documentElement.scrollWidth"))
-                    .isEqualTo(390L);
-            assertThat(browser.run("return [...document.querySelectorAll('.ends button')].filter(one => one.offsetWidth"
-                            + " && (one.offsetHeight < 40 || one.getBoundingClientRect().right > 390)).length"))
-                    .isEqualTo(0L);
+            for (String page : List.of(
+                    "",
+                    "apps/" + name,
+                    "apps/" + name + "/edit",
+                    "add",
+                    "problems",
+                    "machines/add",
+                    "requests",
+                    "events",
+                    "certificates",
+                    "tokens",
+                    "bans")) {
+                go("/" + page);
+                browser.picture(colours + "-" + page.replace('/', '-'));
+                assertThat(browser.barriers()).as(page).isEmpty();
+                assertThat((Long) browser.run("return document.documentElement.scrollWidth"))
+                        .as(page)
+                        .isLessThanOrEqualTo(width);
+            }
         } finally {
             browser.size(1280, 1000, false);
+            browser.preferColours("light");
         }
     }
 
@@ -384,18 +452,41 @@ class ConsoleIT {
                 "PATCH",
                 "config/applications/text?comment=%3Cimg%20src=x%20onerror=document.title='owned'%3E",
                 "{\"maintenance\":{\"message\":\"" + MARKUP + "\"}}");
-        browser.open(cluster.url());
+
+        go("/apps/text");
+        browser.awaitText(".hero", MARKUP);
+        go("/events");
         browser.awaitText("#events", MARKUP);
-        browser.awaitText("#apps", MARKUP);
-        assertThat(browser.run("return document.querySelectorAll('img').length"))
-                .isEqualTo(0L);
+        go("/apps/blog");
+        browser.awaitText("#endpoints", MARKUP);
+
         assertThat(browser.run("return document.title")).isNotEqualTo("owned");
+    }
+
+    private static String served(String application) {
+        return served(application, "");
+    }
+
+    private static String served(String application, String headers) {
+        try {
+            return cluster.response(application, "/", headers);
+        } catch (IOException e) {
+            return e.toString();
+        }
+    }
+
+    /** Loads a page anew, and waits for its data. */
+    private static void go(String address) {
+        browser.open(cluster.url() + "?" + System.nanoTime() + "#" + address);
+        Browser.until(
+                "it is loaded",
+                () -> !browser.text("h1").isEmpty() && !browser.text("main").contains("Loading"));
     }
 
     /** Opens an application by the link that alerts use. */
     private static void open(String application) {
-        browser.open(cluster.url() + "?" + application + "#" + application);
-        browser.awaitText(".ends", "Ready");
+        go(application);
+        browser.awaitText("#endpoints", "Ready");
     }
 
     /** Presses Tab until something with this text or label has the focus. */

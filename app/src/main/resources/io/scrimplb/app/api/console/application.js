@@ -1,0 +1,133 @@
+// The page of one application.
+import * as actions from './actions.js';
+import { applicationPath, withQuery } from './api.js';
+import { TrafficCard, UsageCard } from './charts.js';
+import { RecentEvents } from './events.js';
+import { ago, availability, capital, count, duration, moment, percent, plural } from './format.js';
+import { isHttp, Problems, Protection, Routes, stateOf, Totals } from './overview.js';
+import { RequestList } from './requests.js';
+import { applicationLink, Card, html, lines, Mark, named, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
+
+const isOut = ({ state }) => state === 'draining' || state === 'disabled';
+
+/** The mark of an endpoint, and its state in words. */
+function endpointState(endpoint, problems = []) {
+  const { state, why, 'in-flight': inFlight } = endpoint, since = endpoint.since ? ` since ${moment(endpoint.since)}` : '';
+  if (isOut(endpoint)) return ['paused', `${capital(state)}${since}: ${inFlight ? `${inFlight} in flight` : 'nothing in flight, safe to stop'}`];
+  const blamed = problems.find(problem => problem.endpoint === endpoint.address);
+  return {
+    fit: blamed ? [blamed.severity, 'Gets requests, but has a problem'] : ['ok', 'Ready'],
+    sleeping: ['paused', `Sleeping${since}: the next request wakes it`],
+    held: ['waiting', `Held${since}: its requests wait for a restart`],
+    waiting: ['paused', `Out of use${since}: another version serves`],
+    leaving: ['paused', 'Its machine is about to stop'],
+    unchecked: ['waiting', 'Waits for its first health check'],
+  }[state] ?? ['error', `${capital(state)}${since}${why ? `: it ${why}` : ''}`];
+}
+
+function load(endpoint) {
+  const { 'requests-per-second': requests, 'errors-per-second': errors, 'p95-seconds': latency, 'in-flight': inFlight } = endpoint;
+  if (!requests) return html`<span class="dim">${inFlight ? `${count(inFlight)} in flight` : 'Idle'}</span>`;
+  return lines(html`${requests < 10 ? requests.toFixed(1) : count(requests)} a second${errors > 0
+    && html`, <span class="error">${percent(Math.min(1, errors / requests))} fail</span>`}`, latency != null && `95 % within ${duration(latency)}`);
+}
+
+function Endpoints({ application: { name, endpoints, problems } }) {
+  const canChange = useCanChange(), several = endpoints.length > 1;
+  const buttons = one => html`
+    ${several && html`<button type="button" aria-label="Weight of ${one.label}" onClick=${() => actions.weigh(name, one)}>Weight…</button>`}
+    <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.label}" onClick=${() => (isOut(one) ? actions.enable : actions.drain)(name, one)}>
+      ${isOut(one) ? 'Put back…' : 'Drain…'}
+    </button>`;
+  return html`
+    <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`}>
+      <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="No machine offers it now." columns=${[
+    ['Endpoint', one => named(endpointState(one, problems)[0], one.label, html`<small>${endpointState(one, problems)[1]}</small>`)],
+    ['Now', load],
+    endpoints.some(one => one.version) && ['Version', one => one.version],
+    several && ['Weight', one => one.weight, 'number'],
+    canChange && ['Actions', buttons, 'actions'],
+  ]} />
+    <//>`;
+}
+
+/** What can be decided about a version. */
+function decisions(version, all) {
+  if (version.state === 'rolled-back' || version.state === 'replaced') return ['promote', 'resume'];
+  if (version.current) return all.some(other => other !== version && other.state !== 'rolled-back' && other.state !== 'waiting') ? ['roll-back'] : [];
+  return ['promote', version.held ? 'resume' : 'hold', 'roll-back'];
+}
+
+function Versions({ application: { name, versions = [] } }) {
+  const canChange = useCanChange(), text = one => one.version || '(no version)';
+  if (versions.length < 2 && versions.every(one => one.state === 'serving')) return null;
+  const buttons = one => decisions(one, versions).map(decision => html`
+    <button type="button" aria-label="${actions.DECISIONS[decision][0]} ${text(one)}" onClick=${() => actions.decideVersion(name, one.version, decision)}>
+      ${actions.DECISIONS[decision][0]}…
+    </button>`);
+  return html`
+    <${Card} id="versions" title="Versions">
+      <${Table} rows=${versions} rowKey=${text} columns=${[
+    ['Version', one => lines(html`<strong>${text(one)}</strong>`, plural(one.endpoints, 'endpoint'))],
+    ['State', one => `It ${one.why}${one.progress ? `; ${one.progress}` : ''}.`],
+    canChange && ['Actions', buttons, 'actions'],
+  ]} />
+    <//>`;
+}
+
+function Summary({ application }) {
+  const { name, maintenance, problems = [], redirect, 'last-request': last } = application, { mark, note } = stateOf(application);
+  return html`
+    <section class="card hero ${mark}" aria-label="State">
+      <div class="named">
+        <${Mark} state=${mark} />
+        <div>
+          <h1>${name}</h1>
+          <${Routes} application=${application} most=${10} />
+          ${!problems.length && note && html`<p>${note}.</p>`}
+          ${maintenance && html`<p>Clients read: “${maintenance.message}”</p>`}
+          ${redirect && html`<p>Redirects to ${redirect}</p>`}
+          <div class="help"><${Protection} application=${application} /><span class="dim">${last ? `Last request ${ago(last)}` : 'No request yet'}</span></div>
+          ${useCanChange() && html`
+            <div class="buttons">
+              <a class="button main" href="${applicationLink(name)}/edit">Edit</a>
+              <button type="button" onClick=${() => (maintenance ? actions.endMaintenance : actions.startMaintenance)(name)}>
+                ${maintenance ? 'End maintenance…' : 'Maintenance…'}
+              </button>
+            </div>`}
+        </div>
+      </div>
+      ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
+    </section>`;
+}
+
+export function ApplicationPage({ route: { parts: [, name] } }) {
+  const { span } = useContext(Shared), resource = useResource(withQuery(applicationPath(name), { span }), 3000);
+  const application = resource.data;
+  if (resource.error?.status === 404) {
+    return html`
+      <${Page} title=${name} lead="No application has this name now. It appears here as soon as a machine offers it.">
+        <${RecentEvents} application=${name} />
+      <//>`;
+  }
+  if (!application) return html`<${Pending} of=${resource} />`;
+  const { total = {} } = application;
+  return html`
+    <div class="columns state">
+      <${Summary} application=${application} />
+      <${Totals} of=${total} unit=${isHttp(application) ? 'Requests' : 'Connections'}
+        more=${[total.availability != null && ['Available', availability(total.availability)]]} />
+    </div>
+    <${Versions} application=${application} />
+    ${!application.redirect && html`<${Endpoints} application=${application} />`}
+    <div class="columns">
+      <div>
+        <${TrafficCard} application=${name} />
+        ${isHttp(application) && html`
+          <${Card} id="requests" title="Last requests" tools=${html`<a href=${withQuery('#/requests', { application: name })}>All requests</a>`}>
+            <${RequestList} query=${{ application: name }} most=${8} brief />
+          <//>`}
+      </div>
+      <div><${UsageCard} application=${name} /><${RecentEvents} application=${name} /></div>
+    </div>`;
+}

@@ -1,0 +1,269 @@
+// The form that adds or changes an application, with the same as YAML beside it.
+import { applicationPath, find, read, readDocument, send } from './api.js';
+import { change, Effects, save, usePreview } from './changes.js';
+import { list, quoted, words, yaml } from './format.js';
+import { Invitation, Progress, whyNoInvitation } from './machines.js';
+import { Problems, Routes } from './overview.js';
+import {
+  acmeStep, BLANK, documentFields, flagFields, flagOf, isDocument, routeOf, settingFields, settingsOf, speaksHttp, Terms,
+} from './settings.js';
+import {
+  applicationLink, Card, Check, Copyable, Failure, Field, html, Page, Pending, Select, Shared, Switch, useCanChange, useContext, useEffect,
+  useFields, useRef, useResource, useState,
+} from './ui.js';
+
+/** The preview names each filter that goes, so the API need not ask about them again. */
+const PREVIEWED = { 'remove-filters': 'allow,deny,auth,headers,respond,rate-limit' };
+
+const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2 (h2c)'], ['tcp', 'Raw TCP'], ['tls', 'TLS, passed on']];
+const HEADER_KINDS = ['response', 'request'].flatMap(message => [['set', 'Set in'], ['add', 'Add to'], ['remove', 'Remove from']]
+  .map(([action, text]) => [`${message} ${action}`, `${text} the ${message}`]));
+
+/** Reads what the form begins with: its values, and for an existing application the document that holds its settings. */
+async function load(name, { session }) {
+  const { machines } = await read('machines');
+  if (!name) return { machines, values: { ...BLANK, place: session.owner ? 'local' : 'address' } };
+  const whole = await readDocument(`static-backends/${name}`);
+  if (whole.content) return { machines, document: whole, values: { ...BLANK, name, ...documentFields(whole.content) } };
+  const [application, document, added] = await Promise.all([
+    read(applicationPath(name)), readDocument(`applications/${name}`), session.owner ? read('local-applications') : { applications: [] }]);
+  const flag = added.applications.find(one => one.name === name)?.application;
+  const route = flag ? { place: 'local', ...flagFields(flag) } : { place: 'elsewhere', protocol: application.protocol };
+  return { machines, application, document, values: { ...BLANK, name, ...settingFields(document.content), ...route } };
+}
+
+/** What is still missing, in words; nothing if the form is complete. */
+function missing(values, wantsHttps) {
+  const needs = [
+    !values.name && 'a name',
+    values.place === 'redirect' ? !values.location.trim() && 'where it leads'
+      : values.place !== 'elsewhere' && !values.target.trim() && (values.place === 'address' ? 'its address' : 'its port'),
+    values.protocol === 'tcp' && !['redirect', 'elsewhere'].includes(values.place) && !values.listenPort && 'the public port',
+    wantsHttps && !/.@./.test(values.email) && 'your email address',
+    speaksHttp(values) && values.login === 'password' && values.users.some(user => !user.name || !(user.password || user.hash)) && 'user and password',
+    speaksHttp(values) && values.login === 'service' && !values.service && 'the name of the login',
+  ].filter(Boolean);
+  return needs.length ? `Fill in ${list(needs)}.` : null;
+}
+
+/** The steps that save the form. Protection comes first, so that the application is never public without it. */
+async function plan(values, start, wantsHttps, hashes) {
+  const { name, place } = values, kind = isDocument(values) ? 'static-backends' : 'applications';
+  if (!start.document && await find(applicationPath(name))) throw new Error(`there is an application ${name} already; choose another name, or edit that one`);
+  for (const { password } of values.login === 'password' ? values.users : []) {
+    if (password && !hashes.has(password)) hashes.set(password, (await send('POST', 'password-hashes', { password })).hash);
+  }
+  const { content: before = {}, revision } = start.document ?? await readDocument(`${kind}/${name}`);
+  const body = { ...before, ...isDocument(values) && routeOf(values), ...settingsOf(values, before, password => hashes.get(password)) };
+  const flag = flagOf(values);
+  return [
+    JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision, query: PREVIEWED },
+    wantsHttps && acmeStep(values.email),
+    place === 'local' && !(start.document && flag === flagOf(start.values)) && { method: 'POST', path: 'local-applications', body: { application: flag } },
+  ].filter(Boolean);
+}
+
+function Place({ values, field, machines }) {
+  const shared = useContext(Shared), backends = machines.filter(one => one.role === 'backend' && one.state !== 'away');
+  const places = [
+    shared.session.owner && ['local', 'This machine', shared.site.self],
+    !whyNoInvitation(shared) && ['new', 'A new machine', 'You paste one command there'],
+    backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).map(one => one.name).join(', ')],
+    ['address', 'An address', 'That the load balancer reaches'],
+    ['redirect', 'Nowhere', 'It is a redirect'],
+  ].filter(Boolean);
+  return html`
+    <fieldset class="places"><legend>Where does it run?</legend>${places.map(([place, text, more]) => html`
+      <label><input type="radio" name="place" value=${place} checked=${place === values.place} onChange=${() => field('place').onChange(place)} />
+        <span><strong>${text}</strong><small>${more}</small></span></label>`)}
+    </fieldset>`;
+}
+
+function Route({ values, field, isNew }) {
+  const { place, protocol } = values, redirect = place === 'redirect', raw = protocol === 'tcp' && !redirect;
+  const [isUnusual] = useState(protocol !== 'http' || values.listenPort !== '');
+  return html`
+    <div class="row">
+      ${isNew && html`<${Field} label="Name" placeholder=${redirect ? 'www' : 'blog'} required ...${field('name')} />`}
+      ${place === 'address' && html`<${Field} label="Address" placeholder="10.0.0.20:8080" hint="Several share the requests." required ...${field('target')} />`}
+      ${!isDocument(values) && html`<${Field} label="Port" placeholder="3000" hint="Where it listens. 127.0.0.1 is enough." required ...${field('target')} />`}
+    </div>
+    <div class="row">
+      ${!raw && html`<${Field} label="Domains" placeholder=${redirect ? 'www.example.com' : 'blog.example.com'}
+        hint="Without one, it answers for any domain." ...${field('domains')} />`}
+      ${speaksHttp(values) && html`<${Field} label="Path (optional)" placeholder="/" hint="Such as /wiki, to share a domain." ...${field('path')} />`}
+    </div>
+    ${redirect ? html`
+      <${Field} label="Leads to" placeholder="https://example.com" required ...${field('location')} />
+      <${Check} ...${field('keepPath')}>Keep path and query<//>
+      <${Check} ...${field('permanent')}>Permanent: browsers remember it<//>` : html`
+      <details open=${isUnusual}>
+        <summary>Protocol and public port</summary>
+        <div class="row">
+          <${Select} label="The application speaks" options=${PROTOCOLS} ...${field('protocol')} />
+          <${Field} label="Public port" type="number" min="1" max="65535" placeholder=${raw ? '8500' : 'the usual one'} ...${field('listenPort')} />
+        </div>
+      </details>`}`;
+}
+
+/** A list of rows that can be added and removed. fields makes those of one row, from a function as that of useFields. */
+function Rows({ name, value: rows, onChange, blank, least = 0, fields }) {
+  const field = i => key => ({
+    name: `${name}-${key}`, value: rows[i][key], onChange: value => onChange(rows.map((row, k) => k === i ? { ...row, [key]: value } : row)),
+  });
+  return html`
+    ${rows.map((row, i) => html`
+      <div class="row entry">
+        ${fields(field(i), row)}
+        ${rows.length > least && html`<button type="button" aria-label="Remove the ${name} ${row.name}" onClick=${() => onChange(rows.filter(one => one !== row))}>Remove</button>`}
+      </div>`)}
+    <button type="button" class="link" onClick=${() => onChange([...rows, blank])}>Add a ${name}</button>`;
+}
+
+/** @param inherited kinds of protection that are in force and that this form does not set */
+function Access({ values, field, inherited }) {
+  return html`
+    <fieldset><legend>Who may use it?</legend>
+      ${inherited.length > 0 && html`<p class="dim">Other settings protect it too, and stay in force: ${list(inherited)}.</p>`}
+      ${speaksHttp(values) && html`
+        <${Switch} ...${field('login')} options=${[['none', 'No login'], ['password', 'Password'], ['service', 'Single sign-on']]} />
+        ${values.login === 'password' && html`
+          <${Rows} ...${field('users')} name="user" blank=${{ name: '', password: '' }} least=${1} fields=${(part, user) => html`
+            <${Field} label="User" required ...${part('name')} />
+            <${Field} label="Password" type="password" autocomplete="new-password" required=${!user.hash} placeholder=${user.hash && 'unchanged'} ...${part('password')} />`} />`}
+        ${values.login === 'service' && html`
+          <${Field} label="Login" placeholder="sso" hint="Its name among the logins in the file of the load balancer." required ...${field('service')} />
+          <div class="row">
+            <${Field} label="Email addresses (optional)" placeholder="anna@example.com, @example.org" ...${field('emails')} />
+            <${Field} label="Groups (optional)" placeholder="staff" ...${field('groups')} />
+          </div>`}`}
+      <${Field} label="Only from these networks (optional)" placeholder="203.0.113.0/24, private" ...${field('allow')} />
+    </fieldset>`;
+}
+
+const Headers = ({ field }) => html`
+  <fieldset><legend>Headers</legend>
+    <${Rows} ...${field('headers')} name="header" blank=${{ kind: 'response set', name: '', value: '' }} fields=${(part, row) => html`
+      <${Select} label="Change" options=${HEADER_KINDS} ...${part('kind')} />
+      <${Field} label="Header" placeholder="X-Frame-Options" ...${part('name')} />
+      ${!row.kind.endsWith('remove') && html`<${Field} label="Value" placeholder="DENY" ...${part('value')} />`}`} />
+  </fieldset>`;
+
+const Health = ({ values, field }) => html`
+  <fieldset><legend>Health check</legend>
+    <${Check} ...${field('check')}>Check it regularly, and send no requests while it fails<//>
+    ${values.check && html`
+      <div class="row">
+        ${speaksHttp(values) && html`<${Field} label="Path to request" placeholder="/healthz" hint="Without one, a check only connects." ...${field('checkPath')} />`}
+        <${Field} label="Every" placeholder="5s" ...${field('checkInterval')} />
+      </div>`}
+  </fieldset>`;
+
+function remove({ name, place }) {
+  change({
+    title: `Remove ${name}?`, text: 'The application itself keeps running; only its route goes.', action: `Remove ${name}`,
+    step: () => ({
+      method: 'DELETE', comment: `Remove ${name}`,
+      ...place === 'local' ? { path: `local-applications/${encodeURIComponent(name)}` } : { document: `static-backends/${name}` },
+    }),
+    onDone: () => { location.hash = '#/'; },
+  });
+}
+
+function Form({ start, onCommand }) {
+  const { site } = useContext(Shared), isNew = !start.document, hashes = useRef(new Map()).current;
+  const [values, field] = useFields(start.values), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
+  const { name, place } = values, remote = place === 'new' || place === 'machine';
+  const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).length > 0, wantsHttps = offersHttps && values.https;
+  const lack = missing(values, wantsHttps), input = JSON.stringify(values);
+  const preview = usePreview(lack ? null : () => plan(values, start, wantsHttps, hashes), input);
+  const [confirmed, setConfirmed] = useState(''), losses = preview.losses?.join('\n') ?? '';
+  const ready = preview.current && preview.steps && (preview.steps.length > 0 || remote) && (!losses || confirmed === losses) && !busy;
+
+  async function submit(event) {
+    event.preventDefault();
+    if (!ready) return;
+    setBusy(true);
+    try {
+      // An invitation that cannot be made should leave nothing behind.
+      const invitation = place === 'new' && await send('POST', 'invitations', {});
+      if (preview.steps.length) await save(preview, `${remote ? 'Prepare' : isNew ? 'Add' : 'Change'} ${name}`);
+      if (remote) onCommand({ name, invitation, flag: quoted(flagOf(values)), domain: words(values.domains)[0] });
+      else location.hash = applicationLink(name);
+    } catch (error) {
+      setFailure(error.status === 412 ? new Error(`${error.message}. Load this page again to see that change`) : error);
+      setBusy(false);
+    }
+  }
+
+  const before = start.document?.content ?? {}, own = { password: start.values.login === 'password', login: start.values.login === 'service', allow: start.values.allow };
+  const file = yaml({
+    name: name || undefined, ...isDocument(values) && before, ...routeOf(values),
+    ...settingsOf(values, before, password => hashes.get(password) ?? '…'),
+  }).join('\n');
+  return html`
+    <form class="columns editor" onSubmit=${submit}>
+      <div class="card">
+        ${isNew && html`<${Place} values=${values} field=${field} machines=${start.machines} />`}
+        ${place === 'elsewhere' ? html`
+          <div>
+            <${Routes} application=${start.application} most=${10} />
+            <p class="dim">A file, a flag or a label on its machine sets domain and port; change them there. What you set here applies in addition.</p>
+          </div>` : html`<${Route} values=${values} field=${field} isNew=${isNew} />`}
+        ${offersHttps && html`
+          <fieldset><legend>HTTPS</legend>
+            <${Check} ...${field('https')}>Get certificates automatically, for all applications<//>
+            ${values.https && html`<${Field} label="Your email address" type="email" required hint=${html`<${Terms} />`} ...${field('email')} />`}
+          </fieldset>`}
+        <${Access} values=${values} field=${field} inherited=${(start.application?.protection ?? []).filter(kind => !own[kind])} />
+        ${speaksHttp(values) && html`<${Headers} field=${field} />`}
+        ${place !== 'redirect' && html`<${Health} values=${values} field=${field} />`}
+      </div>
+      <div class="aside">
+        <${Card} title="What will happen">
+          ${lack ? html`<p class="dim">${lack}</p>` : html`<${Effects} preview=${preview} none=${remote ? 'You get a command to paste on the machine.' : undefined} />`}
+          ${!lack && losses && html`<${Check} name="confirmed" value=${confirmed === losses} onChange=${yes => setConfirmed(yes ? losses : '')}>Yes, take this away<//>`}
+          <${Failure} error=${failure} />
+          <div class="buttons">
+            <button class=${!lack && losses ? 'danger' : 'main'} disabled=${!ready}>${remote ? 'Save and show the command' : isNew ? 'Add application' : 'Save'}</button>
+            <a class="button" href=${isNew ? '#/' : applicationLink(name)}>Cancel</a>
+            ${!isNew && place !== 'elsewhere' && html`<button type="button" onClick=${() => remove(values)}>Remove…</button>`}
+          </div>
+        <//>
+        <${Card} title="The same as YAML">
+          <p class="dim">${isDocument(values) ? 'For an entry of static-backends.' : 'For a file in apps.d on its machine.'}</p>
+          <${Copyable} id="yaml" label="the YAML" text=${file || '# Fill in the form.'} />
+        <//>
+      </div>
+    </form>`;
+}
+
+/** The last step for an application on another machine: the command, and what has happened since. */
+function Command({ name, invitation, flag, domain, machines: before }) {
+  const { site } = useContext(Shared), resource = useResource(applicationPath(name), 2000), application = resource.data;
+  const joined = useResource('machines', 2000).data?.machines.find(one => one.state !== 'away' && !before.some(known => known.id === one.id));
+  const problems = application ? application.problems ?? [] : site.problems.filter(problem => problem.object === `application ${name}`);
+  return html`
+    <${Card} id="paste" title="Run this on the machine of ${name}">
+      ${invitation ? html`
+        <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
+        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
+    : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
+      <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} is announced`} />
+      ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
+      ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}
+      ${application && html`<div class="buttons"><a class="button main" href=${applicationLink(name)}>Show ${name}</a></div>`}
+    <//>`;
+}
+
+export function EditorPage({ route: { parts: [first, edited] } }) {
+  const shared = useContext(Shared), canChange = useCanChange(), name = first === 'add' ? null : edited;
+  const [start, setStart] = useState({}), [command, setCommand] = useState(null);
+  useEffect(() => { if (canChange) load(name, shared).then(setStart, error => setStart({ error })); }, []);
+  return html`
+    <${Page} title=${name ? `Edit ${name}` : 'Add an application'}>
+      ${!canChange ? html`<p>A viewer cannot change anything. Log in as an operator.</p>`
+    : command ? html`<${Command} ...${command} machines=${start.machines} />`
+      : start.values ? html`<${Form} start=${start} onCommand=${setCommand} />` : html`<${Pending} of=${start} />`}
+    <//>`;
+}

@@ -1,0 +1,103 @@
+// The machines of the cluster, and how one is added.
+import { drainMachine, enableMachine, revoke } from './actions.js';
+import { send } from './api.js';
+import { ago, count, moment, percent } from './format.js';
+import {
+  applicationLink, Card, Copyable, Failure, Field, html, lines, named, Page, Pending, Select, Shared, Table, useCanChange, useContext, useFields,
+  useResource, useState,
+} from './ui.js';
+
+const PATHS = { local: 'This machine', direct: 'Direct', tunnel: 'Tunnel' };
+
+const isOut = ({ service }) => service === 'draining' || service === 'disabled';
+
+export const machineMark = machine => isOut(machine) ? 'paused' : { up: 'ok', away: 'error' }[machine.state] ?? 'warning';
+
+function stateText(machine) {
+  if (machine.state === 'away') return machine['last-seen'] ? `away, last seen ${ago(machine['last-seen'])}` : 'away';
+  if (isOut(machine)) return `out of service, ${machine['in-flight'] ? 'still busy' : 'safe to stop'}`;
+  return machine.state === 'old-secret' ? 'has an old secret' : machine.state;
+}
+
+/** Why the user cannot invite a machine; nothing if they can. */
+export function whyNoInvitation({ session, site }) {
+  if (!site.secured) return 'This cluster has no secret, so it has no invitations. Start the backend with --join and the address of this load balancer.';
+  return session.owner ? null : "Your login may not add machines. Use the link of 'scrimp console', or run 'scrimp invite' on the load balancer.";
+}
+
+/** The command with which a machine joins, with what it needs. */
+export const Invitation = ({ command, expires, hosts }) => html`
+  <${Copyable} id="command" label="the command" text=${command} />
+  <p class="dim">
+    It works once, until ${moment(expires)}, and is a secret until then. The machine has to reach ${hosts.join(' or ')}, and needs no open port
+    itself. Without the package, write <code>java -jar scrimp-proxy.jar</code> in place of <code>scrimp</code>.
+  </p>`;
+
+/** Something that the page waits for. */
+export const Progress = ({ done, waiting }) => html`<div class="progress" role="status">${named(done ? 'ok' : 'waiting', done || waiting)}</div>`;
+
+function AddMachine({ machines }) {
+  const [values, field] = useFields({ name: '', role: 'backend' }), [{ invitation, before, error }, setState] = useState({});
+  const refusal = whyNoInvitation(useContext(Shared)), present = machines.filter(one => one.state !== 'away');
+  const joined = invitation && present.find(one => !before.includes(one.id ?? one.name));
+  function invite(event) {
+    event.preventDefault();
+    send('POST', 'invitations', { role: values.role, ...values.name && { name: values.name } })
+      .then(made => setState({ invitation: made, before: machines.map(one => one.id ?? one.name) }), failure => setState({ error: failure }));
+  }
+  return html`
+    <${Card} id="add-machine" title="Add a machine" tools=${html`<a href="#/machines">${joined ? 'Done' : 'Close'}</a>`}>
+      ${refusal ? html`<p>${refusal}</p>` : invitation ? html`
+        <p>Run this on the new machine:</p>
+        <${Invitation} ...${invitation} />
+        <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />` : html`
+        <form onSubmit=${invite}>
+          <div class="row">
+            <${Field} label="Name (optional)" placeholder="its host name" ...${field('name')} />
+            <${Select} label="It will" options=${[['backend', 'run applications'], ['lb', 'be a further load balancer']]} ...${field('role')} />
+          </div>
+          <${Failure} error=${error} />
+          <div class="buttons"><button class="main">Show the command</button></div>
+        </form>`}
+    <//>`;
+}
+
+const meter = (name, share) => share != null && html`
+  <div class="meter"><span>${name}</span><i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i><span>${percent(share)}</span></div>`;
+
+function applicationsOf({ applications = [], 'application-count': all = 0 }) {
+  return html`
+    <div class="tags">
+      ${applications.map(name => html`<a class="tag" href=${applicationLink(name)}>${name}</a>`)}
+      ${all > applications.length && html`<span class="dim">and ${count(all - applications.length)} more</span>`}
+      ${!all && html`<span class="dim">None</span>`}
+    </div>`;
+}
+
+export function MachinesPage({ route }) {
+  const { site } = useContext(Shared), canChange = useCanChange(), adding = canChange && route.parts[1] === 'add';
+  const resource = useResource('machines', adding ? 2000 : 10000, site.changed), machines = resource.data?.machines;
+  const buttons = one => html`
+    ${one.host && (isOut(one) || one['application-count'] > 0) && html`
+      <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Take out'} ${one.name}" onClick=${() => (isOut(one) ? enableMachine : drainMachine)(one, site.problems)}>
+        ${isOut(one) ? 'Put back…' : 'Take out…'}
+      </button>`}
+    ${one.id && !one.self && html`
+      <button type="button" aria-label="Revoke ${one.name}"
+        onClick=${() => revoke(one, `It is put out at once, and needs a new invitation to come back.${one['application-count']
+    ? ` It stops serving ${one.applications.join(', ')}${one['application-count'] > one.applications.length ? ' and others' : ''}.` : ''}`)}>Revoke…</button>`}`;
+  return html`
+    <${Page} title="Machines" tools=${canChange && !adding && html`<a class="button main" href="#/machines/add">Add a machine</a>`}>
+      ${machines && adding && html`<${AddMachine} machines=${machines} />`}
+      <section class="card" id="machines" aria-label="All machines">
+        ${machines ? html`<${Table} rows=${machines} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="No machine is known." columns=${[
+    ['Machine', one => named(machineMark(one), one.name, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
+    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path] ?? 'Direct', one.address)],
+    ['Applications', applicationsOf],
+    ['Load', one => (one.cpu ?? one.memory) != null && html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`],
+    ['Version', one => one.version],
+    canChange && ['Actions', buttons, 'actions'],
+  ]} />` : html`<${Pending} of=${resource} />`}
+      </section>
+    <//>`;
+}

@@ -1,0 +1,139 @@
+// Converts between the fields of the editor and the configuration of an application. What the editor has no field for stays as it is.
+import { words } from './format.js';
+import { html } from './ui.js';
+
+/** The fields of a new application. place is local, new, machine, address or redirect; or elsewhere, if a file or label defines it. */
+export const BLANK = {
+  place: 'local', name: '', domains: '', path: '', target: '', protocol: 'http', listenPort: '',
+  location: '', keepPath: true, permanent: true,
+  login: 'none', users: [{ name: '', password: '' }], service: '', emails: '', groups: '', allow: '',
+  headers: [], check: false, checkPath: '', checkInterval: '', https: true, email: '',
+};
+
+const KEPT_PATH = '{path}{query}';
+
+export const isDocument = ({ place }) => place === 'address' || place === 'redirect';
+export const speaksHttp = ({ place, protocol }) => place === 'redirect' || (protocol !== 'tcp' && protocol !== 'tls');
+
+export const acmeStep = email => ({ document: 'defaults/acme', body: { email, 'agree-to-terms': true } });
+export const Terms = () => html`With it you accept the terms of the certificate authority, which is Let's Encrypt unless your file names another one.`;
+
+/** A list with one element may be written without brackets. */
+const listOf = value => value == null ? [] : [value].flat();
+const orNothing = values => values.length ? values : undefined;
+const hasOnly = (object, ...keys) => typeof object === 'object' && Object.keys(object).every(key => keys.includes(key));
+
+/** The filters that the editor can show, by kind: the first of each that has no condition and no other key. */
+const EDITABLE = {
+  allow: () => true,
+  auth: auth => hasOnly(auth, 'users') || hasOnly(auth, 'login', 'emails', 'groups'),
+  headers: () => true,
+  respond: respond => hasOnly(respond, 'status', 'location') && Boolean(respond.location),
+};
+const editable = (filters, kind) => listOf(filters).find(filter => hasOnly(filter, kind) && filter[kind] && EDITABLE[kind](filter[kind]));
+
+function headerRows(headers = {}) {
+  return Object.entries(headers).flatMap(([message, changes]) => Object.entries(changes).flatMap(([action, names]) =>
+    (action === 'remove' ? listOf(names).map(name => [name, '']) : Object.entries(names))
+      .map(([name, value]) => ({ kind: `${message} ${action}`, name, value: String(value) }))));
+}
+
+function headersOf(rows) {
+  const headers = {};
+  for (const { kind, name, value } of rows.filter(row => row.name)) {
+    const [message, action] = kind.split(' '), changes = headers[message] ??= {};
+    changes[action] = action === 'remove' ? [...changes.remove ?? [], name] : { ...changes[action], [name]: value };
+  }
+  return Object.keys(headers).length ? headers : undefined;
+}
+
+/** The fields for the filters and the health check of a document. */
+export function settingFields({ filters, health } = {}) {
+  const auth = editable(filters, 'auth')?.auth;
+  return {
+    login: auth?.users ? 'password' : auth ? 'service' : 'none',
+    users: auth?.users ? Object.entries(auth.users).map(([name, hash]) => ({ name, hash, password: '' })) : BLANK.users,
+    service: auth?.login ?? '', emails: listOf(auth?.emails).join(', '), groups: listOf(auth?.groups).join(', '),
+    allow: listOf(editable(filters, 'allow')?.allow).join(', '),
+    headers: headerRows(editable(filters, 'headers')?.headers),
+    check: Boolean(health), checkPath: health?.path ?? '', checkInterval: health?.interval ?? '',
+  };
+}
+
+/** The fields for a document in static-backends. */
+export function documentFields(content) {
+  const respond = !content.addresses && editable(content.filters, 'respond')?.respond;
+  return {
+    ...settingFields(content),
+    place: respond ? 'redirect' : 'address',
+    domains: listOf(content.domains ?? content.domain).join(', '), path: listOf(content.paths).join(', '),
+    target: listOf(content.addresses).join(', '), protocol: content.protocol ?? 'http', listenPort: String(content['listen-port'] ?? ''),
+    ...respond && {
+      location: respond.location.replace(/\{path}\{query}$/, ''), keepPath: respond.location.endsWith(KEPT_PATH),
+      permanent: [301, 308].includes(Number(respond.status)),
+    },
+  };
+}
+
+/** The fields for the value of --app, as the load balancer writes it: NAME=TARGET[/PROTOCOL][@LISTEN-PORT][,DOMAIN[/PATH]]... */
+export function flagFields(flag) {
+  const [first, ...routes] = flag.slice(flag.indexOf('=') + 1).split(',');
+  const [, target, protocol = 'http', listenPort = ''] = /^(\/.*?|unix:.*?|[^/]*?)(?:(?<=^[^/]*)\/(\w+))?(?:@(\d+))?$/.exec(first);
+  const distinct = pattern => [...new Set(routes.map(route => route.replace(pattern, '')).filter(Boolean))].join(', ');
+  return { target, protocol, listenPort, domains: distinct(/\/.*/), path: distinct(/^[^/]*/) };
+}
+
+const domainsOf = values => values.protocol === 'tcp' && values.place !== 'redirect' ? [] : words(values.domains);
+const pathsOf = values => speaksHttp(values) ? words(values.path).map(path => path.startsWith('/') ? path : `/${path}`) : [];
+
+export function flagOf(values) {
+  const { name, protocol, listenPort } = values, domains = domainsOf(values), paths = pathsOf(values);
+  const routes = (domains.length || !paths.length ? domains : ['']).flatMap(domain => (paths.length ? paths : ['']).map(path => domain + path));
+  return [`${name}=${values.target.trim()}${protocol === 'http' ? '' : `/${protocol}`}${listenPort && `@${listenPort}`}`, ...routes].join(',');
+}
+
+function authOf({ login, users, service, emails, groups }, hashOf) {
+  if (login === 'password') return { users: Object.fromEntries(users.map(user => [user.name, user.password ? hashOf(user.password) : user.hash])) };
+  return login === 'service' ? { login: service, emails: orNothing(words(emails)), groups: orNothing(words(groups)) } : undefined;
+}
+
+function respondOf({ location, keepPath, permanent }, before) {
+  const url = /^(\w+:\/\/|\/)/.test(location.trim()) ? location.trim() : `https://${location.trim()}`;
+  const same = before && [301, 308].includes(Number(before.status)) === permanent;
+  return { status: same ? before.status : permanent ? 308 : 307, location: keepPath ? url.replace(/\/$/, '') + KEPT_PATH : url };
+}
+
+/**
+ * The filters and the health check that the fields describe.
+ *
+ * @param before the document so far
+ * @param hashOf gives the hash of a password
+ */
+export function settingsOf(values, before, hashOf) {
+  const http = speaksHttp(values), redirect = values.place === 'redirect';
+  const wanted = {
+    allow: orNothing(words(values.allow)),
+    auth: http ? authOf(values, hashOf) : undefined,
+    headers: http ? headersOf(values.headers) : undefined,
+    ...redirect && { respond: respondOf(values, editable(before.filters, 'respond')?.respond) },
+  };
+  let filters = listOf(before.filters);
+  for (const [kind, value] of Object.entries(wanted)) {
+    const old = editable(filters, kind), now = value ? [{ [kind]: value }] : [];
+    filters = old ? filters.flatMap(filter => filter === old ? now : filter) : [...filters, ...now];
+  }
+  const health = { ...before.health, path: http && values.checkPath || undefined, interval: values.checkInterval || undefined };
+  return { health: values.check && !redirect ? health : undefined, filters: orNothing(filters) };
+}
+
+/** The keys that say where an application runs and where clients reach it, as a file has them. */
+export function routeOf(values) {
+  if (values.place === 'elsewhere') return {};
+  const { place, protocol, listenPort } = values, target = values.target.trim();
+  const where = place === 'redirect' || !target ? {} : place === 'address' ? { addresses: words(target) }
+    : /^\d+$/.test(target) ? { port: Number(target) } : /^\.?\//.test(target) ? { files: target } : { address: target };
+  return {
+    domain: undefined, domains: orNothing(domainsOf(values)), paths: orNothing(pathsOf(values)), addresses: undefined, ...where,
+    protocol: protocol === 'http' || place === 'redirect' ? undefined : protocol, 'listen-port': listenPort ? Number(listenPort) : undefined,
+  };
+}

@@ -1,0 +1,235 @@
+// The parts from which all pages are made. Preact treats every text as text, so nothing that another machine says becomes markup.
+import { read, withQuery } from './api.js';
+import { sentence } from './format.js';
+
+export const { render } = preact;
+export const { useContext, useEffect, useRef, useState } = preactHooks;
+export const html = htm.bind(preact.h);
+
+/** What every page knows: the session, the answer of /overview as site, and the time span. */
+export const Shared = preact.createContext();
+export const useCanChange = () => useContext(Shared).session.role === 'operator';
+
+export const SPANS = { '15m': '15 minutes', '1h': 'hour', '24h': '24 hours', '30d': '30 days' };
+
+/** The address after the '#': its parts, and the parameters. */
+export function currentRoute() {
+  const [path, query] = location.hash.slice(1).split('?');
+  let parts;
+  try {
+    parts = path.split('/').filter(Boolean).map(decodeURIComponent);
+  } catch {
+    parts = [path];
+  }
+  // An alert links to an application as /#blog.
+  return { parts: path && !path.startsWith('/') ? ['apps', ...parts] : parts, query: Object.fromEntries(new URLSearchParams(query)) };
+}
+
+/** Changes parameters of the address, without a new entry in the history of the browser. */
+export function setQuery(changes) {
+  history.replaceState(null, '', withQuery(location.hash.split('?')[0] || '#/', { ...currentRoute().query, ...changes }));
+  dispatchEvent(new Event('hashchange'));
+}
+
+export const applicationLink = name => `#/apps/${encodeURIComponent(name)}`;
+
+export function useEvent(type, listener, dependencies = []) {
+  preactHooks.useLayoutEffect(() => {
+    addEventListener(type, listener);
+    return () => removeEventListener(type, listener);
+  }, dependencies);
+}
+
+/**
+ * Reads a resource while the page is visible, and after each change. Returns {data, error, since}: the last data stay when a reading
+ * fails or the path changes, and since is the time of the first failure.
+ *
+ * @param path null to read nothing
+ * @param pause ms between two readings, or a function that gives them for an answer
+ * @param version reads at once when it changes
+ */
+export function useResource(path, pause, version) {
+  const [state, setState] = useState({});
+  useEffect(() => {
+    if (!path) return undefined;
+    let turn = 0, timer;
+    async function poll() {
+      const mine = ++turn;
+      clearTimeout(timer);
+      if (document.hidden) return;
+      const { data, error } = await read(path).then(answer => ({ data: answer }), failure => ({ error: failure }));
+      if (mine !== turn) return;
+      setState(last => error ? { data: last.data, error, since: last.since ?? Date.now() } : { data });
+      timer = setTimeout(poll, error ? 3000 : pause.call ? pause(data) : pause);
+    }
+    poll();
+    addEventListener('refresh', poll);
+    document.addEventListener('visibilitychange', poll);
+    return () => {
+      turn++;
+      clearTimeout(timer);
+      removeEventListener('refresh', poll);
+      document.removeEventListener('visibilitychange', poll);
+    };
+  }, [path, version]);
+  return state;
+}
+
+/** A value that follows another one when that has stopped changing, such as what somebody types. */
+export function useSettled(value, delay = 300) {
+  const [settled, setSettled] = useState(value);
+  useEffect(() => {
+    const timer = setTimeout(() => setSettled(value), delay);
+    return () => clearTimeout(timer);
+  }, [value]);
+  return settled;
+}
+
+const CIRCLE = 'M10 0a10 10 0 1 0 0 20a10 10 0 0 0 0-20';
+/** Each state has a shape and a sign of its own, so that colour is never the only difference. */
+const MARKS = {
+  ok: ['Fine', CIRCLE, 'M5.8 10.4l2.8 2.8 5.6-6'],
+  warning: ['Needs attention', 'M8.3 1.5a2 2 0 0 1 3.4 0l8 14.5a2 2 0 0 1-1.7 3H2a2 2 0 0 1-1.7-3z', 'M10 6.5v5M10 15v.1'],
+  error: ['Error', 'M4 .5h12a3.5 3.5 0 0 1 3.5 3.5v12a3.5 3.5 0 0 1-3.5 3.5H4a3.5 3.5 0 0 1-3.5-3.5V4A3.5 3.5 0 0 1 4 .5', 'M6.5 6.5l7 7M13.5 6.5l-7 7'],
+  paused: ['Paused', CIRCLE, 'M7.7 6.5v7M12.3 6.5v7'],
+  waiting: ['Waiting', CIRCLE, 'M10 5.5V10l3 2'],
+};
+
+export function Mark({ state }) {
+  const [name, shape, sign] = MARKS[state];
+  return html`<svg class="mark ${state}" viewBox="0 0 20 20" role="img" aria-label=${name}><path d=${shape} /><path d=${sign} /></svg>`;
+}
+
+export const Card = ({ id, title, tools, children }) => html`
+  <section class="card" id=${id} aria-label=${title}>
+    <div class="title"><h2>${title}</h2>${tools && html`<div class="tools">${tools}</div>`}</div>
+    ${children}
+  </section>`;
+
+export function Page({ title, lead, tools, children }) {
+  return html`
+    <div class="title top">
+      <div><h1>${title}</h1>${lead && html`<p class="dim">${lead}</p>`}</div>
+      ${tools && html`<div class="tools">${tools}</div>`}
+    </div>
+    ${children}`;
+}
+
+export const Failure = ({ error }) => error && html`<p class="failure" role="alert">${sentence(error.message)}</p>`;
+
+/** Stands in for a resource that has no data yet. */
+export const Pending = ({ of }) => of.error ? html`<${Failure} error=${of.error} />` : html`<p class="none">Loading…</p>`;
+
+/**
+ * A table. On a phone, each row becomes a block whose cells have their headings beside them.
+ *
+ * @param columns each is [heading, function from a row to its content, class]
+ * @param none is shown in place of a table without rows
+ */
+export function Table({ kind = '', columns, rows, rowKey, none }) {
+  if (!rows.length) return html`<p class="none">${none}</p>`;
+  const shown = columns.filter(Boolean);
+  return html`
+    <table class=${kind}>
+      <thead><tr>${shown.map(([heading, , style]) => html`<th scope="col" class=${style}><span>${heading}</span></th>`)}</tr></thead>
+      <tbody>${rows.map(row => html`
+        <tr key=${rowKey(row)}>${shown.map(([heading, cell, style]) => html`<td class=${style} data-heading=${heading}>${cell(row)}</td>`)}</tr>`)}
+      </tbody>
+    </table>`;
+}
+
+/** Two lines in a cell; the second is the less important one. */
+export const lines = (first, second) => html`<div>${first}${second && html`<small>${second}</small>`}</div>`;
+
+/** The first cell of a row: its state and name, with more below. */
+export const named = (state, name, ...more) => html`<div class="named"><${Mark} state=${state} /><div><strong>${name}</strong>${more}</div></div>`;
+
+export const Figures = ({ of }) => html`
+  <dl class="figures">${of.filter(Boolean).map(([name, value, style]) => html`<div><dt>${name}</dt><dd class=${style}>${value}</dd></div>`)}</dl>`;
+
+/** Radio buttons that look like tabs. */
+export const Switch = ({ name, options, value, onChange }) => html`
+  <div class="switch" role="radiogroup" aria-label=${name}>${options.map(([one, text]) => html`
+    <label><input type="radio" name=${name} value=${one} checked=${one === value} onChange=${() => onChange(one)} /><span>${text}</span></label>`)}
+  </div>`;
+
+export function SpanSwitch() {
+  const { span, setSpan } = useContext(Shared);
+  return html`<${Switch} name="Time span" value=${span} onChange=${setSpan}
+    options=${[['15m', '15 min'], ['1h', '1 h'], ['24h', '24 h'], ['30d', '30 days']]} />`;
+}
+
+/** A search field whose text is the parameter filter of the address. The key '/' leads to it. */
+export const Filter = ({ label, value = '' }) => html`
+  <input id="filter" type="search" aria-label=${label} placeholder=${label} value=${value} autocomplete="off" spellcheck=${false}
+    onInput=${event => setQuery({ filter: event.target.value, page: null })} />`;
+
+/** The state of a form, and a function that gives a field its name, value and listener. */
+export function useFields(initial) {
+  const [values, setValues] = useState(initial);
+  const set = changes => setValues(last => ({ ...last, ...changes }));
+  return [values, name => ({ name, value: values[name], onChange: value => set({ [name]: value }) }), set];
+}
+
+export const Field = ({ label, hint, onChange, ...input }) => html`
+  <label class="field"><span>${label}</span>
+    <input autocomplete="off" autocapitalize="off" spellcheck=${false} ...${input} onInput=${event => onChange(event.target.value)} />
+    ${hint && html`<small>${hint}</small>`}
+  </label>`;
+
+export const Select = ({ label, options, onChange, ...select }) => html`
+  <label class="field"><span>${label}</span>
+    <select ...${select} onChange=${event => onChange(event.target.value)}>
+      ${options.map(([value, text]) => html`<option value=${value}>${text}</option>`)}
+    </select>
+  </label>`;
+
+export const Check = ({ name, value, onChange, children }) => html`
+  <label class="check"><input type="checkbox" name=${name} checked=${value} onChange=${event => onChange(event.target.checked)} />
+    <span>${children}</span></label>`;
+
+/** Text to copy, such as a command. */
+export function Copyable({ id, label, text }) {
+  const [copied, setCopied] = useState(null), shown = useRef();
+  // Browsers offer the clipboard on https and localhost only.
+  const copy = () => (navigator.clipboard?.writeText(text) ?? Promise.reject(new Error('no clipboard')))
+    .then(() => setCopied(text), () => getSelection().selectAllChildren(shown.current));
+  return html`
+    <div class="copyable">
+      <pre id=${id} ref=${shown}>${text}</pre>
+      <button type="button" aria-label="Copy ${label}" onClick=${copy}>${copied === text ? 'Copied' : 'Copy'}</button>
+    </div>`;
+}
+
+/** Shows a dialog until it is closed. content gets the function that closes it. */
+export function openDialog(title, content) {
+  const dialog = document.createElement('dialog'), close = () => dialog.close();
+  dialog.setAttribute('aria-label', title);
+  dialog.addEventListener('close', () => {
+    removeEventListener('hashchange', close);
+    render(null, dialog);
+    dialog.remove();
+  });
+  addEventListener('hashchange', close);
+  render(html`<h2>${title}</h2>${content(close)}`, dialog);
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+/** Says for a while what was done. undo is optional. */
+export const notify = (text, undo) => dispatchEvent(new CustomEvent('notice', { detail: { text, undo } }));
+
+export function Notice() {
+  const [notice, setNotice] = useState(null);
+  useEvent('notice', event => setNotice(event.detail));
+  useEffect(() => {
+    const timer = setTimeout(() => setNotice(null), 20000); // the events keep the undo
+    return () => clearTimeout(timer);
+  }, [notice]);
+  return html`
+    <div id="notice" role="status">${notice && html`
+      <p>${sentence(notice.text)}</p>
+      ${notice.undo && html`<button type="button" onClick=${notice.undo}>Undo</button>`}
+      <button type="button" onClick=${() => setNotice(null)}>Close</button>`}
+    </div>`;
+}
