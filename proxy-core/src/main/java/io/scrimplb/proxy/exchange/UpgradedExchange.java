@@ -12,7 +12,7 @@ import java.net.InetAddress;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Continues an exchange after a 101 response: bytes pass unchanged between client and endpoint. Counts and logs them at the end. */
+/** Continues an exchange after a 101 response: bytes pass unchanged between client and endpoint. Counts them as they pass, and logs them at the end. */
 public final class UpgradedExchange implements ByteRelay.Events {
     private final ClientStream client;
     private final Attempt attempt;
@@ -63,7 +63,10 @@ public final class UpgradedExchange implements ByteRelay.Events {
     }
 
     @Override
-    public void ended(ByteRelay.Ending ending) {
+public void lasts(long nowNanos) { accounting.lasts(); }
+
+@Override
+public void ended(ByteRelay.Ending ending) {
         accounting.end(ending.cause(), attempt.retries());
         attempt.end(Outcome.ANSWERED);
         attempt.reset();

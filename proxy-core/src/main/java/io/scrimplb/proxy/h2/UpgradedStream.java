@@ -130,6 +130,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     }
 
     void sweep(long nowNanos) {
+account.lasts(nowNanos);
         if (nowNanos - activeNanos > idleNanos) {
             cancel(ByteRelay.Ending.IDLE);
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.tcp;
 
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -141,7 +142,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             return;
         }
         upstream = to;
-        attempt.of(to);
+to.counters().request(loop.index());
+attempt.of(to);
         connectTimeout = snapshot.connectTimeout(to);
         tunnelIdle = snapshot.deadlines(to).tunnelIdle();
         InetSocketAddress from = ClientAddresses.of(client).client();
@@ -376,12 +378,14 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
     @Override
     public void received(int bytes) {
         bytesIn += bytes;
+counters().transferred(loop.index(), bytes, 0);
         listener.counters().received(loop.index(), bytes);
     }
 
     @Override
     public void sent(int bytes) {
         bytesOut += bytes;
+counters().transferred(loop.index(), 0, bytes);
         listener.counters().sent(loop.index(), bytes);
     }
 
@@ -415,10 +419,16 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
         }
     }
 
-    private void account(@Nullable ErrorCause cause) {
+    private ApplicationCounters counters() {
+Upstream to = upstream;
+return to == null ? context.unattributed() : to.counters();
+}
+
+private void account(@Nullable ErrorCause cause) {
         Upstream to = upstream;
         if (cause != null) {
-            (to == null ? context.unattributed() : to.counters()).error(loop.index(), cause);
+            counters().error(loop.index(), cause);
+if (to != null && !cause.isByClient()) { to.counters().failed(loop.index()); }
         }
         AccessLog receiver =
                 context.accessLog().receiver(to == null ? null : to.name(), RequestSeverity.of(0, cause, false), true);

@@ -4,10 +4,15 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Counts the errors and retries of one application. Event loops write, any thread may read. */
+/** Counts the usage, errors and retries of one application. Event loops write, any thread may read. */
 public final class ApplicationCounters {
     private static final int CAUSES = ErrorCause.values().length;
     private static final int RETRIES = CAUSES;
+
+    private static final int REQUESTS = 0;
+    private static final int FAILED = 1;
+    private static final int BYTES_IN = 2;
+    private static final int BYTES_OUT = 3;
 
     /** Least time between two log entries for the same fault of the application. */
     static final long FAULT_QUIET_NANOS = 60_000_000_000L;
@@ -15,12 +20,16 @@ public final class ApplicationCounters {
     private final String application;
     private final StripedCounters counters;
 
+    /** Apart from the errors, which take eight times the memory and which most applications never have. */
+    private final StripedCounters usage;
+
     /** When each fault was logged last. Created for the first one. */
     private volatile @Nullable Map<String, Long> loggedNanos;
 
     public ApplicationCounters(String application, int loops) {
         this.application = application;
         this.counters = StripedCounters.withRecent(loops, CAUSES + 1);
+ this.usage = new StripedCounters(loops, BYTES_OUT + 1);
     }
 
     public String application() {
@@ -73,4 +82,27 @@ public final class ApplicationCounters {
     public long recentErrors(ErrorCause cause, long nowNanos) {
         return counters.recent(cause.ordinal(), nowNanos);
     }
+
+
+/** Counts a request, or a connection without requests. Only call on the event loop with this index. */
+public void request(int loop) { usage.add(loop, REQUESTS, 1); }
+
+/** One of the {@link #requests} has failed. Only call on the event loop with this index. */
+public void failed(int loop) { usage.add(loop, FAILED, 1); }
+
+/** Counts bytes from and to clients. Only call on the event loop with this index. */
+public void transferred(int loop, long in, long out) {
+ usage.add(loop, BYTES_IN, in);
+ usage.add(loop, BYTES_OUT, out);
+}
+
+/** Requests of clients at all listeners. One that lasts long counts before it ends, and so do its bytes. */
+public long requests() { return usage.sum(REQUESTS); }
+
+public long failedRequests() { return usage.sum(FAILED); }
+
+public long bytesIn() { return usage.sum(BYTES_IN); }
+
+public long bytesOut() { return usage.sum(BYTES_OUT); }
+
 }

@@ -9,8 +9,9 @@ import java.util.Locale;
  * @param kind such as {@code endpoint-ejected}; for programs
  * @param object what has changed, such as {@code application blog}
  * @param message one line for people; does not repeat the object
+ * @param revision id of the document's revision that a change of the configuration has made; empty for other events
  */
-public record ClusterEvent(Severity severity, String kind, String object, String message) {
+public record ClusterEvent(Severity severity, String kind, String object, String message, String revision) {
     /** Longer messages are cut. */
     private static final int MAX_CHARS = 400;
 
@@ -30,7 +31,9 @@ public record ClusterEvent(Severity severity, String kind, String object, String
         }
     }
 
-    static ClusterEvent info(String kind, String object, String message) {
+    public ClusterEvent(Severity severity, String kind, String object, String message) { this(severity, kind, object, message, ""); }
+
+static ClusterEvent info(String kind, String object, String message) {
         return new ClusterEvent(Severity.INFO, kind, object, message);
     }
 
@@ -47,5 +50,6 @@ public record ClusterEvent(Severity severity, String kind, String object, String
         entry.put("kind", kind);
         entry.put("object", object);
         entry.put("message", message);
+if (!revision.isEmpty()) { entry.put("revision", revision); }
     }
 }

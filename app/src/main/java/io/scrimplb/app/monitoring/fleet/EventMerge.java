@@ -22,23 +22,12 @@ final class EventMerge {
 
     private EventMerge() {}
 
-    /**
-     * The time from which events are needed to find out which ones after a moment are new.
-     *
-     * @param since in RFC 3339, or empty for all
-     */
-    static String from(String since) {
-        return since.isEmpty() ? "" : Instant.parse(since).minus(SAME).toString();
-    }
+    /** The question that finds out which events after a moment are new: it also asks for some before. */
+static String from(String query) { return EventQuery.parse(query).shifted(SAME.negated()).text(); }
 
-    /**
-     * Merges events.
-     *
-     * @param since as in {@link #from}
-     * @return the events after that, the newest last, each with the names of those who have seen it
-     */
-    static List<ObjectNode> merge(Map<String, ArrayNode> byName, String since) {
-        List<Seen> all = new ArrayList<>();
+/** The events that a query asks for, the newest last, each with the names of those who have seen it. */
+static List<ObjectNode> merge(Map<String, ArrayNode> byName, String query) {
+List<Seen> all = new ArrayList<>();
         byName.forEach((name, events) -> {
             for (JsonNode node : events) {
                 if (node instanceof ObjectNode event) {
@@ -62,12 +51,12 @@ final class EventMerge {
                 merged.add(seen.event);
             }
         }
-        Instant after = since.isEmpty() ? Instant.MIN : Instant.parse(since);
-        merged.removeIf(event -> time(event).filter(after::isBefore).isEmpty());
-        return merged;
-    }
+        EventQuery wanted = EventQuery.parse(query);
+merged.removeIf(event -> time(event).filter(wanted.since()::isBefore).isEmpty());
+return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size());
+}
 
-    /** Empty if a load balancer of another version writes it in another way. */
+/** Empty if a load balancer of another version writes it in another way. */
     static Optional<Instant> time(JsonNode event) {
         try {
             return Optional.of(Instant.parse(event.path("time").asText()));
@@ -85,7 +74,7 @@ final class EventMerge {
     /** Equal for events that say the same. */
     static String text(JsonNode event) {
         String kind = event.path("kind").asText();
-        String what = kind + '\n' + event.path("object").asText();
+        String what = kind + '\n' + event.path("object").asText() + event.path("revision").asText();
         return FailureEvents.KINDS.contains(kind)
                 ? what
                 : what + '\n' + event.path("message").asText();

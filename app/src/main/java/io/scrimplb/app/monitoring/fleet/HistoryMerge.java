@@ -32,38 +32,21 @@ final class HistoryMerge {
      * @param into gets {@code start}, {@code step-seconds}, and the series
      */
     static void merge(HistoryQuery query, Map<String, ArrayNode> byName, ObjectNode into) {
-        Map<String, List<JsonNode>> series = new TreeMap<>();
-        byName.forEach((loadBalancer, entries) -> {
-            if (query.scope() != HistoryQuery.Scope.LOAD_BALANCER
-                    || query.name().equals(loadBalancer)) {
-                entries.forEach(
-                        entry -> series.computeIfAbsent(entry.path("name").asText(), name -> new ArrayList<>())
-                                .add(entry));
-            }
-        });
-        int last = last(series.values().stream().flatMap(List::stream).toList());
-        int points = HistorySpan.POINTS / query.width();
-        int stepSeconds = query.span().stepSeconds() * query.width();
-        if (last == 0) {
-            last = (int) (Instant.now().getEpochSecond() / stepSeconds);
-        }
-        int first = last - points + 1;
-        into.put("start", Instant.ofEpochSecond((long) first * stepSeconds).toString());
-        into.put("step-seconds", stepSeconds);
-        if (query.scope() == HistoryQuery.Scope.APPLICATIONS) {
-            ArrayNode applications = into.putArray("applications");
-            series.forEach((name, parts) ->
-                    rates(parts, first, points, applications.addObject().put("name", name)));
-        } else {
-            List<JsonNode> parts =
-                    series.values().stream().flatMap(List::stream).toList();
-            rates(parts, first, points, into);
-            sum(TrafficHistory.IN_FLIGHT, parts, first, points, into);
-            percentiles(parts, first, points, into);
-        }
-    }
+        List<JsonNode> parts = new ArrayList<>();
+byName.forEach((loadBalancer, entries) -> {
+ if (query.scope() != HistoryQuery.Scope.LOAD_BALANCER || query.name().equals(loadBalancer)) { entries.forEach(parts::add); }
+});
+int points = HistorySpan.POINTS;
+int stepSeconds = query.span().stepSeconds();
+int last = parts.isEmpty() ? query.span().stepAt(Instant.now().getEpochSecond()) : last(parts);
+int first = last - points + 1;
+into.put("start", Instant.ofEpochSecond((long) first * stepSeconds).toString());
+into.put("step-seconds", stepSeconds);
+TrafficSeries.FIELDS.forEach(field -> sum(field, parts, first, points, into));
+percentiles(parts, first, points, into);
+}
 
-    /** The newest step that all have, except those that stopped taking samples. */
+/** The newest step that all have, except those that stopped taking samples. */
     private static int last(List<JsonNode> parts) {
         int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);
         return parts.stream()
@@ -77,11 +60,6 @@ final class HistoryMerge {
         return part.path(TrafficHistory.LAST).asInt();
     }
 
-    private static void rates(List<JsonNode> parts, int first, int points, ObjectNode into) {
-        sum(TrafficHistory.REQUESTS, parts, first, points, into);
-        sum(TrafficHistory.ERRORS, parts, first, points, into);
-    }
-
     private static void sum(String field, List<JsonNode> parts, int first, int points, ObjectNode into) {
         ArrayNode sums = into.putArray(field);
         for (int step = first; step < first + points; step++) {
@@ -93,7 +71,7 @@ final class HistoryMerge {
                 sum += value.asDouble();
             }
             if (known) {
-                sums.add(TrafficStats.rounded(sum));
+                sums.add(TrafficSeries.rounded(sum));
             } else {
                 sums.addNull();
             }

@@ -14,13 +14,11 @@ public record HistoryQuery(HistorySpan span, Scope scope, String name) {
         /** All traffic of all load balancers. */
         FLEET,
         APPLICATION,
-        LOAD_BALANCER,
-        /** Each application for itself, only with its rates and in a third of the points. */
-        APPLICATIONS
-    }
+        LOAD_BALANCER
+}
 
     /**
-     * @param span {@code 15m}, {@code 1h} or {@code 24h}
+     * @param span {@code 15m}, {@code 1h}, {@code 24h} or {@code 30d}
      * @return empty if there is no such span
      */
     public static Optional<HistoryQuery> of(String span, Scope scope, String name) {
@@ -42,8 +40,5 @@ public record HistoryQuery(HistorySpan span, Scope scope, String name) {
                 .orElseThrow(() -> new IllegalArgumentException("not a span: " + words[0]));
     }
 
-    /** How many steps of the series make one point. */
-    int width() {
-        return scope == Scope.APPLICATIONS ? 3 : 1;
-    }
+    
 }
