@@ -180,7 +180,7 @@ final class StatusChanges {
     }
 
     private static String name(EndpointStatus endpoint) {
-        return endpoint.shown() + " on " + endpoint.member();
+        return endpoint.machine().isEmpty() ? endpoint.label() + " on " + endpoint.member() : endpoint.label();
     }
 
     private String reason(Subject subject, EndpointStatus endpoint) {

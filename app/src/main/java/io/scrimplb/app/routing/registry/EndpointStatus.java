@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param inFlight requests and connections that it has now; not known to the registry
  * @param facts what speaks against it, and since when; not known to the registry
  * @param name what its member calls it, such as the name of a container; empty if it is only a port
+ * @param origin where it runs, for people
  */
 public record EndpointStatus(
         String member,
@@ -23,7 +24,29 @@ public record EndpointStatus(
         boolean suspected,
         int inFlight,
         Map<EndpointFact, Instant> facts,
-        String name) {
+        String name,
+        Origin origin) {
+    /**
+     * @param machine name of the member's machine; empty for a static address and a lease
+     * @param target the directory or socket that the member serves at this port; empty if it is none
+     */
+    public record Origin(String machine, String target) {
+        public static final Origin NONE = new Origin("", "");
+    }
+
+    /** Without an origin. */
+    public EndpointStatus(
+            String member,
+            String address,
+            int weight,
+            @Nullable String version,
+            boolean suspected,
+            int inFlight,
+            Map<EndpointFact, Instant> facts,
+            String name) {
+        this(member, address, weight, version, suspected, inFlight, facts, name, Origin.NONE);
+    }
+
     /** In place of the address of an application that has none, because a filter answers all requests. */
     public static final String RESPONDS = "respond";
 
@@ -55,13 +78,24 @@ public record EndpointStatus(
         return facts.isEmpty() || (isHeld() && facts.size() == 1);
     }
 
-    /** What people know it by. The address of an endpoint behind a tunnel is an invented one. */
-    public String shown() {
-        return name.isEmpty() ? address : name;
+    /** Name of the machine that offers it; empty for a static address and a lease. */
+    public String machine() {
+        return origin.machine();
+    }
+
+    /** What people read in place of its address; see {@link EndpointLabels#of}. */
+    public String label() {
+        return EndpointLabels.of(machine(), address, origin.target().isEmpty() ? name : origin.target());
+    }
+
+    /** The same with the directory or socket that is served at its port. */
+    public EndpointStatus serving(String target) {
+        return new EndpointStatus(
+                member, address, weight, version, suspected, inFlight, facts, name, new Origin(machine(), target));
     }
 
     EndpointStatus with(UpstreamCondition.OfEndpoint condition) {
         return new EndpointStatus(
-                member, address, weight, version, suspected, condition.inFlight(), condition.facts(), name);
+                member, address, weight, version, suspected, condition.inFlight(), condition.facts(), name, origin);
     }
 }

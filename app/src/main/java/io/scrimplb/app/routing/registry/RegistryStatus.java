@@ -76,12 +76,20 @@ public record RegistryStatus(
                 .filter(known -> needed.contains(known.handle))
                 .forEach(known -> shownMembers.add(known.status()));
         shownMembers.sort(Comparator.comparing(MemberStatus::handle));
+        Map<String, EndpointStatus.Origin> origins = new HashMap<>();
+        shownMembers.forEach(member -> origins.put(member.handle(), new EndpointStatus.Origin(member.host(), "")));
         List<ApplicationStatus> shownApplications = new ArrayList<>();
         Map<String, OwnSettings> ownSettings = new HashMap<>();
         for (RegisteredApplication application : applications) {
             RouteTexts texts = routes.getOrDefault(application.name(), RouteTexts.NONE);
-            shownApplications.add(
-                    of(application, decisions, rollouts.status(application.name()), texts, suspected, rememberFor));
+            shownApplications.add(of(
+                    application,
+                    decisions,
+                    rollouts.status(application.name()),
+                    texts,
+                    suspected,
+                    origins,
+                    rememberFor));
             application.decisiveOffer().ifPresent(offer -> {
                 String written = offer.terms().written();
                 if (written != null) {
@@ -98,6 +106,7 @@ public record RegistryStatus(
             RolloutStatus rollout,
             RouteTexts routes,
             Set<String> suspected,
+            Map<String, EndpointStatus.Origin> origins,
             Duration rememberFor) {
         List<EndpointStatus> endpoints = new ArrayList<>();
         for (Offer offer : application.servingOffers()) {
@@ -116,7 +125,8 @@ public record RegistryStatus(
                         suspected.contains(offer.source()),
                         0,
                         Map.of(),
-                        name.equals(Integer.toString(endpoint.getPort())) ? "" : name));
+                        name.equals(Integer.toString(endpoint.getPort())) ? "" : name,
+                        origins.getOrDefault(offer.source(), EndpointStatus.Origin.NONE)));
             }
         }
         endpoints.sort(Comparator.comparing(EndpointStatus::member).thenComparing(EndpointStatus::address));

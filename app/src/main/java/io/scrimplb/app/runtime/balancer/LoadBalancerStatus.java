@@ -56,8 +56,8 @@ final class LoadBalancerStatus {
         return control.registry().applications().stream()
                 .filter(application -> problem.subject().equals(Subject.application(application.name())))
                 .flatMap(application -> application.endpoints().stream())
-                .filter(endpoint -> !endpoint.shown().equals(endpoint.address())
-                        && problem.message().startsWith(endpoint.address() + " "))
+                .filter(endpoint ->
+                        !endpoint.name().isEmpty() && problem.message().startsWith(endpoint.address() + " "))
                 .findFirst()
                 .map(endpoint -> problem.message() + " (the endpoint " + endpoint.name() + ")")
                 .orElse(problem.message());
