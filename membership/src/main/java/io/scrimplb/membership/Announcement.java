@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param tunnel how load balancers reach the applications. Those of older versions connect to them
  * @param complete whether nothing was left out by accident. Then an application that the last announcement had and this one lacks was
  *     removed on purpose
+ * @param programVersion of Scrimp LB on the backend, as it says itself; empty if unknown
  */
 public record Announcement(
         long revision,
@@ -21,7 +22,8 @@ public record Announcement(
         List<Application> applications,
         boolean leaving,
         TunnelMode tunnel,
-        boolean complete) {
+        boolean complete,
+        String programVersion) {
     /** A backend without applications. */
     public static final Announcement NONE = new Announcement(0, null, List.of());
 
@@ -46,12 +48,29 @@ public record Announcement(
         this(revision, advertiseAddress, applications, leaving, tunnel, false);
     }
 
+    /** Without the version of the program. */
+    public Announcement(
+            long revision,
+            @Nullable String advertiseAddress,
+            List<Application> applications,
+            boolean leaving,
+            TunnelMode tunnel,
+            boolean complete) {
+        this(revision, advertiseAddress, applications, leaving, tunnel, complete, "");
+    }
+
     public Announcement {
         applications = List.copyOf(applications);
     }
 
     /** The same applications on another way. It stays complete only if none is missing. */
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
-        return new Announcement(revision, address, same, leaving, mode, complete && same.size() == applications.size());
+        return new Announcement(
+                revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion);
+    }
+
+    /** The same with the version of the program. */
+    public Announcement by(String version) {
+        return new Announcement(revision, advertiseAddress, applications, leaving, tunnel, complete, version);
     }
 }

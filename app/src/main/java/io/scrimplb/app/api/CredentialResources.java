@@ -13,8 +13,6 @@ import io.scrimplb.app.feature.admin.Resource;
 import io.scrimplb.app.feature.peers.Replication;
 import io.scrimplb.app.store.credentials.AccessControl;
 import io.scrimplb.app.store.credentials.IssuedCredential;
-import io.scrimplb.app.store.credentials.MemberListing;
-import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
@@ -36,7 +34,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** Invitations, tokens, machines, revocation and the rotation of the secret. Thread-safe. */
+/** Invitations, tokens, revocation and the rotation of the secret. Thread-safe. */
 public final class CredentialResources {
     private static final int WAIT_SECONDS = 10;
     private static final String DEFAULT_TTL = "1h";
@@ -53,7 +51,6 @@ public final class CredentialResources {
     public static List<Resource> of(AccessControl access) {
         var resources = new CredentialResources(access);
         return List.of(
-                new Resource("GET", "/api/v1/machines", Access.READ, request -> resources.machines()),
                 new Resource("GET", "/api/v1/tokens", Access.READ, request -> resources.tokens()),
                 resources.post("/api/v1/tokens", resources::register),
                 resources.post("/api/v1/invitations", resources::invite),
@@ -103,19 +100,6 @@ public final class CredentialResources {
             return Reply.text(503, "this load balancer is about to stop; ask another one");
         }
         throw new IOException(failed);
-    }
-
-    private Reply machines() {
-        ObjectNode answer = json.createObjectNode();
-        ArrayNode list = answer.putArray("machines");
-        for (MemberListing one : access.directory().members()) {
-            ObjectNode row = list.addObject().put("name", one.name()).put("role", one.role());
-            row.put("id", one.credential()).put("joined-by", one.joinedBy());
-            row.put("state", one.present().isEmpty() ? "away" : one.hasPresentSecret() ? "up" : "old-secret");
-            one.present().ifPresent(member -> row.put("address", AddressText.of(member.address())));
-            ClaimsJson.write(one.claims(), row.putObject("limits"));
-        }
-        return RevisionJson.reply(200, answer);
     }
 
     private Reply tokens() {

@@ -34,13 +34,16 @@ record MemberCommands(CommandContext context) {
                 "",
                 "Example:  scrimp members");
         return listing(spec, MACHINES, answer -> {
-            TextTable table = new TextTable("NAME", "ROLE", "STATE", "ADDRESS", "JOINED BY", "ID", "LIMITS");
+            TextTable table =
+                    new TextTable("NAME", "ROLE", "STATE", "ADDRESS", "PATH", "VERSION", "JOINED BY", "ID", "LIMITS");
             answer.path("machines")
                     .forEach(one -> table.row(
                             one.path("name").asText(),
                             one.path("role").asText(),
                             one.path("state").asText(),
                             one.path("address").asText("-"),
+                            one.path("path").asText("-"),
+                            one.path("version").asText("-"),
                             orDash(one.path("joined-by").asText()),
                             id(one),
                             limits(one)));

@@ -86,7 +86,8 @@ public final class OwnAnnouncement {
                 good,
                 requested.leaving(),
                 requested.tunnel(),
-                requested.complete() && good.size() == requested.applications().size());
+                requested.complete() && good.size() == requested.applications().size(),
+                requested.programVersion());
         boolean same = current.applications().equals(next.applications())
                 && current.leaving() == next.leaving()
                 && current.tunnel() == next.tunnel()

@@ -35,6 +35,9 @@ public final class WireCodec {
     private static final String LEAVING = "leaving";
     private static final String TUNNEL = "tunnel";
     private static final String COMPLETE = "complete";
+    private static final String PROGRAM = "program";
+    private static final Pattern PROGRAM_VERSION =
+            Pattern.compile("[\\w.+-]{1," + WireLimits.PROGRAM_VERSION_CHARS + "}");
     private static final MemberFacts UNKNOWN = new MemberFacts(Claims.UNLIMITED, Optional.empty());
     private static final Pattern MEMBER_ID = Pattern.compile("[0-9a-f-]{36}");
 
@@ -296,13 +299,15 @@ public final class WireCodec {
         int refused = read(list, good, problems);
 
         JsonNode leaving = json.get(LEAVING);
+        String program = json.path(PROGRAM).asText();
         Announcement announcement = new Announcement(
                 revision.longValue(),
                 address == null || address.isNull() ? null : address.textValue(),
                 good,
                 leaving != null && leaving.booleanValue(),
                 tunnel(json.path(TUNNEL).asText()),
-                refused == 0 && json.path(COMPLETE).booleanValue());
+                refused == 0 && json.path(COMPLETE).booleanValue(),
+                PROGRAM_VERSION.matcher(program).matches() ? program : "");
         WireMessage message = kind == Kind.KNOWLEDGE && member != null
                 ? new WireMessage.RelayedAnnouncement(member.textValue(), announcement, facts)
                 : new WireMessage.Announce(announcement);
@@ -349,6 +354,9 @@ public final class WireCodec {
         }
         if (announcement.leaving()) {
             json.put(LEAVING, true);
+        }
+        if (PROGRAM_VERSION.matcher(announcement.programVersion()).matches()) {
+            json.put(PROGRAM, announcement.programVersion());
         }
         if (announcement.complete()) {
             json.put(COMPLETE, true);

@@ -62,5 +62,8 @@ public final class WireLimits {
     /** Problems that are reported for one message. Further ones are only counted. */
     public static final int PROBLEMS = 10;
 
+    /** Characters of the version of a member's program. A longer one is ignored. */
+    public static final int PROGRAM_VERSION_CHARS = 32;
+
     private WireLimits() {}
 }

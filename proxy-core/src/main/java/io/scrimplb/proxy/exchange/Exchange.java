@@ -247,7 +247,7 @@ public final class Exchange {
 
     /** Checks the deadlines. Called at every sweep of the event loop. */
     public void sweep(long nowNanos) {
-accounting.lasts();
+        accounting.lasts();
         if (held != null && held.awaitsRoutes() && !resources.context().routesExpired(nowNanos)) {
             held.resume(passing -> null);
         }

@@ -74,9 +74,9 @@ public final class ExchangeRecord {
         firstByteNanos = -1;
         bytesInBefore = from.bytesInBeforeHead();
         bytesOutBefore = from.bytesOut();
-countedIn = bytesInBefore;
-countedOut = bytesOutBefore;
-counted = false;
+        countedIn = bytesInBefore;
+        countedOut = bytesOutBefore;
+        counted = false;
         status = 0;
         failure = null;
         open = true;
@@ -148,28 +148,28 @@ counted = false;
     }
 
     /** The exchange is still open. Counts what it has used so far, since a download or a WebSocket may last for days. */
-void lasts() {
- ClientStream of = client;
- Upstream to = upstream;
- if (of != null && to != null && counters != null) {
-   countUsage(of, to.counters());
- }
-}
+    void lasts() {
+        ClientStream of = client;
+        Upstream to = upstream;
+        if (of != null && to != null && counters != null) {
+            countUsage(of, to.counters());
+        }
+    }
 
-private void countUsage(ClientStream of, ApplicationCounters usage) {
- int loop = resources.loop().index();
- if (!counted) {
-   counted = true;
-   usage.request(loop);
- }
- long in = Math.max(0, of.bytesIn() - countedIn);
- long out = Math.max(0, of.bytesOut() - countedOut);
- countedIn += in;
- countedOut += out;
- usage.transferred(loop, in, out);
-}
+    private void countUsage(ClientStream of, ApplicationCounters usage) {
+        int loop = resources.loop().index();
+        if (!counted) {
+            counted = true;
+            usage.request(loop);
+        }
+        long in = Math.max(0, of.bytesIn() - countedIn);
+        long out = Math.max(0, of.bytesOut() - countedOut);
+        countedIn += in;
+        countedOut += out;
+        usage.transferred(loop, in, out);
+    }
 
-/** Counts and logs the exchange. A second call does nothing. */
+    /** Counts and logs the exchange. A second call does nothing. */
     void end(@Nullable ErrorCause ending, int retries) {
         ClientStream of = client;
         if (!open || of == null) {
@@ -180,19 +180,23 @@ private void countUsage(ClientStream of, ApplicationCounters usage) {
         int loop = resources.loop().index();
         long total = resources.loop().now() - startNanos;
         RequestCounters requests = counters;
-Upstream to = upstream;
-ApplicationCounters application = to == null ? resources.context().unattributed() : to.counters();
-if (requests != null) {
-  requests.finished(loop, failure == null ? status : SERVER_ERROR, total, resources.loop().now());
-  countUsage(of, application);
-  if (failure != null || status >= SERVER_ERROR || cause == ErrorCause.RESPONSE_CUT) {
-    application.failed(loop);
-  }
-}
-if (cause != null) {
-  application.error(loop, cause);
-}
-try {
+        Upstream to = upstream;
+        ApplicationCounters application = to == null ? resources.context().unattributed() : to.counters();
+        if (requests != null) {
+            requests.finished(
+                    loop,
+                    failure == null ? status : SERVER_ERROR,
+                    total,
+                    resources.loop().now());
+            countUsage(of, application);
+            if (failure != null || status >= SERVER_ERROR || cause == ErrorCause.RESPONSE_CUT) {
+                application.failed(loop);
+            }
+        }
+        if (cause != null) {
+            application.error(loop, cause);
+        }
+        try {
             log(of, cause, total, retries);
         } finally {
             // Must also happen if logging fails, or the exchange counts as active for ever.
@@ -271,9 +275,11 @@ try {
         long total = resources.loop().now() - startNanos;
         ErrorCause cause = reply.cause();
         ApplicationCounters usage = resources.context().unattributed();
-usage.request(loop);
-usage.transferred(loop, of.bytesIn() - of.bytesInBeforeHead(), bytesOut);
-if (cause != null) { usage.error(loop, cause); }
+        usage.request(loop);
+        usage.transferred(loop, of.bytesIn() - of.bytesInBeforeHead(), bytesOut);
+        if (cause != null) {
+            usage.error(loop, cause);
+        }
         RouteTable table = resources.context().snapshot().routes(of.listener());
         if (table != null) {
             table.unrouted()

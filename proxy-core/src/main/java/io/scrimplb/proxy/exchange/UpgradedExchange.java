@@ -63,10 +63,12 @@ public final class UpgradedExchange implements ByteRelay.Events {
     }
 
     @Override
-public void lasts(long nowNanos) { accounting.lasts(); }
+    public void lasts(long nowNanos) {
+        accounting.lasts();
+    }
 
-@Override
-public void ended(ByteRelay.Ending ending) {
+    @Override
+    public void ended(ByteRelay.Ending ending) {
         accounting.end(ending.cause(), attempt.retries());
         attempt.end(Outcome.ANSWERED);
         attempt.reset();

@@ -130,7 +130,7 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
     }
 
     void sweep(long nowNanos) {
-account.lasts(nowNanos);
+        account.lasts(nowNanos);
         if (nowNanos - activeNanos > idleNanos) {
             cancel(ByteRelay.Ending.IDLE);
         }

@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.tcp;
 
-import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -17,6 +16,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
 import io.scrimplb.proxy.transport.ByteRelay;
@@ -142,8 +142,8 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
             return;
         }
         upstream = to;
-to.counters().request(loop.index());
-attempt.of(to);
+        to.counters().request(loop.index());
+        attempt.of(to);
         connectTimeout = snapshot.connectTimeout(to);
         tunnelIdle = snapshot.deadlines(to).tunnelIdle();
         InetSocketAddress from = ClientAddresses.of(client).client();
@@ -378,14 +378,14 @@ attempt.of(to);
     @Override
     public void received(int bytes) {
         bytesIn += bytes;
-counters().transferred(loop.index(), bytes, 0);
+        counters().transferred(loop.index(), bytes, 0);
         listener.counters().received(loop.index(), bytes);
     }
 
     @Override
     public void sent(int bytes) {
         bytesOut += bytes;
-counters().transferred(loop.index(), 0, bytes);
+        counters().transferred(loop.index(), 0, bytes);
         listener.counters().sent(loop.index(), bytes);
     }
 
@@ -420,15 +420,17 @@ counters().transferred(loop.index(), 0, bytes);
     }
 
     private ApplicationCounters counters() {
-Upstream to = upstream;
-return to == null ? context.unattributed() : to.counters();
-}
+        Upstream to = upstream;
+        return to == null ? context.unattributed() : to.counters();
+    }
 
-private void account(@Nullable ErrorCause cause) {
+    private void account(@Nullable ErrorCause cause) {
         Upstream to = upstream;
         if (cause != null) {
             counters().error(loop.index(), cause);
-if (to != null && !cause.isByClient()) { to.counters().failed(loop.index()); }
+            if (to != null && !cause.isByClient()) {
+                to.counters().failed(loop.index());
+            }
         }
         AccessLog receiver =
                 context.accessLog().receiver(to == null ? null : to.name(), RequestSeverity.of(0, cause, false), true);

@@ -29,7 +29,7 @@ public final class ApplicationCounters {
     public ApplicationCounters(String application, int loops) {
         this.application = application;
         this.counters = StripedCounters.withRecent(loops, CAUSES + 1);
- this.usage = new StripedCounters(loops, BYTES_OUT + 1);
+        this.usage = new StripedCounters(loops, BYTES_OUT + 1);
     }
 
     public String application() {
@@ -83,26 +83,36 @@ public final class ApplicationCounters {
         return counters.recent(cause.ordinal(), nowNanos);
     }
 
+    /** Counts a request, or a connection without requests. Only call on the event loop with this index. */
+    public void request(int loop) {
+        usage.add(loop, REQUESTS, 1);
+    }
 
-/** Counts a request, or a connection without requests. Only call on the event loop with this index. */
-public void request(int loop) { usage.add(loop, REQUESTS, 1); }
+    /** One of the {@link #requests} has failed. Only call on the event loop with this index. */
+    public void failed(int loop) {
+        usage.add(loop, FAILED, 1);
+    }
 
-/** One of the {@link #requests} has failed. Only call on the event loop with this index. */
-public void failed(int loop) { usage.add(loop, FAILED, 1); }
+    /** Counts bytes from and to clients. Only call on the event loop with this index. */
+    public void transferred(int loop, long in, long out) {
+        usage.add(loop, BYTES_IN, in);
+        usage.add(loop, BYTES_OUT, out);
+    }
 
-/** Counts bytes from and to clients. Only call on the event loop with this index. */
-public void transferred(int loop, long in, long out) {
- usage.add(loop, BYTES_IN, in);
- usage.add(loop, BYTES_OUT, out);
-}
+    /** Requests of clients at all listeners. One that lasts long counts before it ends, and so do its bytes. */
+    public long requests() {
+        return usage.sum(REQUESTS);
+    }
 
-/** Requests of clients at all listeners. One that lasts long counts before it ends, and so do its bytes. */
-public long requests() { return usage.sum(REQUESTS); }
+    public long failedRequests() {
+        return usage.sum(FAILED);
+    }
 
-public long failedRequests() { return usage.sum(FAILED); }
+    public long bytesIn() {
+        return usage.sum(BYTES_IN);
+    }
 
-public long bytesIn() { return usage.sum(BYTES_IN); }
-
-public long bytesOut() { return usage.sum(BYTES_OUT); }
-
+    public long bytesOut() {
+        return usage.sum(BYTES_OUT);
+    }
 }

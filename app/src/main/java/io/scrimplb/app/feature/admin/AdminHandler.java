@@ -96,7 +96,7 @@ final class AdminHandler {
 
     private static Map<String, String> headers(HttpRequest request) {
         Map<String, String> headers = new HashMap<>();
-        for (String name : List.of("accept", "last-event-id")) {
+        for (String name : List.of("accept", "accept-encoding", "last-event-id")) {
             String value = request.headers().get(name);
             if (value != null) {
                 headers.put(name, value);

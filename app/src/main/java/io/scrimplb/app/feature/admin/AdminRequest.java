@@ -13,7 +13,7 @@ import java.util.Optional;
  * @param variables decoded parts of the path, by their names in the resource's path
  * @param query decoded parameters
  * @param ifMatch value of the header {@code If-Match}
- * @param headers only {@code accept} and {@code last-event-id}, if the client sent them
+ * @param headers only {@code accept}, {@code accept-encoding} and {@code last-event-id}, if the client sent them
  * @param client address from which the request came
  */
 public record AdminRequest(

@@ -175,7 +175,7 @@ public final class RequestSampler {
                 .toList();
     }
 
-    /** The requests and connections that {@code log-requests} has chosen. The one that has ended last is the first. */
+    /** The requests and connections that {@code log-requests} has chosen. The one that has ended last is the first. If the query has a status or a filter, the caller applies these and then the limit. */
     public List<SampledRequest> log(LogQuery query) {
         long now = nanoTime.getAsLong();
         long within = TimeUnit.SECONDS.toNanos(query.withinSeconds());
@@ -183,7 +183,7 @@ public final class RequestSampler {
                 .filter(request -> request.client() != null)
                 .filter(request -> within == 0 || now - request.place().endNanos() <= within)
                 .sorted(Comparator.comparingLong(request -> -request.place().serial()))
-                .limit(query.limit())
+                .limit(query.statusClass() == 0 && query.filter().isEmpty() ? query.limit() : Long.MAX_VALUE)
                 .toList();
     }
 

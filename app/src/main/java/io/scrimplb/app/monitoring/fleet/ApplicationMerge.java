@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -96,18 +97,27 @@ final class ApplicationMerge {
                     .fields()
                     .forEachRemaining(cause ->
                             errors.merge(cause.getKey(), cause.getValue().asDouble(), Double::sum));
+            Map<String, Integer> alike = new HashMap<>();
             for (JsonNode endpoint : entry.path(ENDPOINTS)) {
                 if (endpoint instanceof ObjectNode one) {
+                    String key = key(one);
                     merged.endpoints
                             .computeIfAbsent(
-                                    one.path("member").asText()
-                                            + ' '
-                                            + one.path("address").asText(),
-                                    key -> new MergedEndpoint(one))
+                                    key + ' ' + alike.merge(key, 1, Integer::sum), first -> new MergedEndpoint(one))
                             .add(loadBalancer, one);
                 }
             }
         }
+    }
+
+    /** Load balancers may reach the same port of a machine at different addresses: at loopback, directly, or through a tunnel. */
+    private static String key(JsonNode endpoint) {
+        String address = endpoint.path("address").asText();
+        return endpoint.path("member").asText()
+                + ' '
+                + endpoint.path("name").asText()
+                + ' '
+                + (endpoint.has("machine") ? address.substring(address.lastIndexOf(':') + 1) : address);
     }
 
     /** Writes the merged applications, by name. */

@@ -22,7 +22,8 @@ record ClockSkew(long aheadSeconds) {
     private static final Duration TOLERANCE = Duration.ofSeconds(5);
 
     /** Fields with times that a load balancer has read from its clock. */
-    private static final List<String> TIMES = List.of("time", "since", "forgotten-at", "published", "changed", "last-request");
+    private static final List<String> TIMES =
+            List.of("time", "since", "forgotten-at", "published", "changed", "last-request");
 
     /** Characters of a time up to its seconds. */
     private static final int SECONDS_END = "2026-01-01T00:00:00".length();
@@ -47,7 +48,10 @@ record ClockSkew(long aheadSeconds) {
 
     /** The argument of a question, with its time on the own clock. */
     String translateRequest(FleetPart part, String argument) {
-        return part == FleetPart.EVENTS && aheadSeconds != 0 ? EventQuery.parse(argument).shifted(Duration.ofSeconds(aheadSeconds)).text()
+        return part == FleetPart.EVENTS && aheadSeconds != 0
+                ? EventQuery.parse(argument)
+                        .shifted(Duration.ofSeconds(aheadSeconds))
+                        .text()
                 : argument;
     }
 

@@ -31,9 +31,11 @@ public record ClusterEvent(Severity severity, String kind, String object, String
         }
     }
 
-    public ClusterEvent(Severity severity, String kind, String object, String message) { this(severity, kind, object, message, ""); }
+    public ClusterEvent(Severity severity, String kind, String object, String message) {
+        this(severity, kind, object, message, "");
+    }
 
-static ClusterEvent info(String kind, String object, String message) {
+    static ClusterEvent info(String kind, String object, String message) {
         return new ClusterEvent(Severity.INFO, kind, object, message);
     }
 
@@ -50,6 +52,8 @@ static ClusterEvent info(String kind, String object, String message) {
         entry.put("kind", kind);
         entry.put("object", object);
         entry.put("message", message);
-if (!revision.isEmpty()) { entry.put("revision", revision); }
+        if (!revision.isEmpty()) {
+            entry.put("revision", revision);
+        }
     }
 }

@@ -25,16 +25,23 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
             Revision current = document.current();
             revisions.add(current.id());
             if (before != null && !before.contains(current.id())) {
-                events.add(new ClusterEvent(ClusterEvent.Severity.INFO, "configuration-changed", key.toString(), text(current), current.id()));
+                events.add(new ClusterEvent(
+                        ClusterEvent.Severity.INFO,
+                        "configuration-changed",
+                        key.toString(),
+                        text(current),
+                        current.id()));
             }
         });
         known = revisions;
     }
 
     /** Whether nothing has changed the document since this revision, so that it can be undone. */
-public synchronized boolean isCurrent(String revision) { return known != null && known.contains(revision); }
+    public synchronized boolean isCurrent(String revision) {
+        return known != null && known.contains(revision);
+    }
 
-private static String text(Revision revision) {
+    private static String text(Revision revision) {
         String did = revision.content().isPresent() ? "changed by " : "deleted by ";
         return did + revision.author() + (revision.comment().isEmpty() ? "" : ": " + revision.comment());
     }

@@ -23,11 +23,13 @@ final class EventMerge {
     private EventMerge() {}
 
     /** The question that finds out which events after a moment are new: it also asks for some before. */
-static String from(String query) { return EventQuery.parse(query).shifted(SAME.negated()).text(); }
+    static String from(String query) {
+        return EventQuery.parse(query).shifted(SAME.negated()).text();
+    }
 
-/** The events that a query asks for, the newest last, each with the names of those who have seen it. */
-static List<ObjectNode> merge(Map<String, ArrayNode> byName, String query) {
-List<Seen> all = new ArrayList<>();
+    /** The events that a query asks for, the newest last, each with the names of those who have seen it. */
+    static List<ObjectNode> merge(Map<String, ArrayNode> byName, String query) {
+        List<Seen> all = new ArrayList<>();
         byName.forEach((name, events) -> {
             for (JsonNode node : events) {
                 if (node instanceof ObjectNode event) {
@@ -52,11 +54,11 @@ List<Seen> all = new ArrayList<>();
             }
         }
         EventQuery wanted = EventQuery.parse(query);
-merged.removeIf(event -> time(event).filter(wanted.since()::isBefore).isEmpty());
-return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size());
-}
+        merged.removeIf(event -> time(event).filter(wanted.since()::isBefore).isEmpty());
+        return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size());
+    }
 
-/** Empty if a load balancer of another version writes it in another way. */
+    /** Empty if a load balancer of another version writes it in another way. */
     static Optional<Instant> time(JsonNode event) {
         try {
             return Optional.of(Instant.parse(event.path("time").asText()));
@@ -74,7 +76,10 @@ return merged.subList(Math.max(0, merged.size() - wanted.limit()), merged.size()
     /** Equal for events that say the same. */
     static String text(JsonNode event) {
         String kind = event.path("kind").asText();
-        String what = kind + '\n' + event.path("object").asText() + event.path("revision").asText();
+        String what = kind
+                + '\n'
+                + event.path("object").asText()
+                + event.path("revision").asText();
         return FailureEvents.KINDS.contains(kind)
                 ? what
                 : what + '\n' + event.path("message").asText();

@@ -1,17 +1,18 @@
 package io.scrimplb.app.monitoring.fleet;
 
 import io.scrimplb.app.feature.Feature;
+import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import java.time.Duration;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Samples the traffic for the {@link TrafficHistory}, and polls the status about every second to write its changes to the {@link EventLog}. So no
- * other feature has to report its changes, and one that lasts less than a second is no event.
- */
+ * other feature has to report its changes, and one that lasts less than a second is no event. The status also tells which applications are available. */
 public final class FleetMonitor implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -22,19 +23,32 @@ public final class FleetMonitor implements Feature {
     private final BooleanSupplier settled;
     private final EventLog events;
     private final TrafficHistory history;
+    private final SavedHistory saved;
+    private final Supplier<Set<String>> closed;
     private final Worker worker;
+
+    /** Whether clients are accepted. The time after that is not available. */
+    private volatile boolean serving = true;
+
+    private boolean sampling = true;
 
     // Used only by the worker.
     private @Nullable AdminStatus last;
     private long pollNanos;
 
-    /** @param settled whether the cluster is known. What appears before is no event */
+    /** @param settled whether the cluster is known. What appears before is no event
+     * @param closed names of the applications in maintenance
+     */
     public FleetMonitor(
             Supplier<AdminStatus> status,
             BooleanSupplier settled,
             EventLog events,
             TrafficHistory history,
+            SavedHistory saved,
+            Supplier<Set<String>> closed,
             Worker worker) {
+        this.saved = saved;
+        this.closed = closed;
         this.status = status;
         this.settled = settled;
         this.events = events;
@@ -43,10 +57,28 @@ public final class FleetMonitor implements Feature {
     }
 
     @Override
+    public void open(FeatureContext context) {
+        saved.load();
+    }
+
+    @Override
     public void start() {
         worker.every(
                 INTERVAL, () -> Duration.ofNanos(Math.max(INTERVAL.toNanos(), PAUSE_FACTOR * pollNanos)), this::poll);
-        worker.every(history.untilNextSample(), history::untilNextSample, () -> history.sample(System.nanoTime()));
+        worker.every(history.untilNextSample(), history::untilNextSample, this::sample);
+    }
+
+    private synchronized void sample() {
+        if (sampling) {
+            long now = System.nanoTime();
+            AdminStatus known = last;
+            if (known != null && serving) {
+                history.ledger()
+                        .observe(known, closed.get()::contains, history.clock().millis(), now);
+            }
+            history.sample(now);
+            saved.saveIfDue(now);
+        }
     }
 
     private void poll() {
@@ -70,7 +102,25 @@ public final class FleetMonitor implements Feature {
     }
 
     @Override
+    public void leave() {
+        serving = false;
+    }
+
+    @Override
+    public void release() {
+        stop();
+        saved.release();
+    }
+
+    @Override
     public void close() {
+        stop();
+        saved.close();
+    }
+
+    /** Waits for a sample that has begun. */
+    private synchronized void stop() {
+        sampling = false;
         worker.close();
     }
 }

@@ -52,6 +52,9 @@ public final class FleetView implements Feature {
 
     private final LocalReport local;
     private final FleetExchange exchange;
+    private final UsageReports usage;
+    private final HostReport host = new HostReport();
+    private final EventLog events;
     private final Map<String, CacheEntry> cache = new LinkedHashMap<>();
 
     public FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers) {
@@ -64,6 +67,8 @@ public final class FleetView implements Feature {
      */
     FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers, Duration limit, Clock clock) {
         this.local = local;
+        this.events = events;
+        this.usage = new UsageReports(local, history, events);
         FleetExchange.Source source = (part, argument) -> switch (part) {
             case APPLICATIONS -> local.applications(argument);
             case LOAD_BALANCERS -> local.loadBalancer();
@@ -77,6 +82,9 @@ public final class FleetView implements Feature {
             case REQUESTS -> local.requests(argument);
             case LOG -> local.log(LogQuery.parse(argument));
             case HISTORY -> history.read(HistoryQuery.parse(argument));
+            case OVERVIEW -> usage.overview(OverviewQuery.parse(argument));
+            case USAGE -> usage.days(argument);
+            case MACHINES -> host.read(local.recentStatus());
         };
         this.exchange = new FleetExchange(source, peers, Worker.named("fleet"), limit, clock);
     }
@@ -103,6 +111,16 @@ public final class FleetView implements Feature {
             }
             return answer;
         }
+    }
+
+    /** See {@link LocalReport#recentStatus}. */
+    public AdminStatus recentStatus() {
+        return local.recentStatus();
+    }
+
+    /** When machines have left the cluster last, by their names, as far as the events of this load balancer tell. */
+    public Map<String, Instant> departures() {
+        return events.departures();
     }
 
     private CacheEntry cached(String query) {
@@ -155,6 +173,8 @@ public final class FleetView implements Feature {
             case REQUESTS -> requests(byName, LocalReport.MAX_REQUESTS, list);
             case LOG -> requests(byName, LogQuery.parse(argument).limit(), list);
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
+            case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
+            case USAGE -> usage.mergeDays(byName, list);
             default -> union(byName, list);
         }
         return merged;
@@ -166,7 +186,7 @@ public final class FleetView implements Feature {
         for (Member other : exchange.others()) {
             names.put(other.id(), other.name());
         }
-        for (MemberStatus member : local.status().members()) {
+        for (MemberStatus member : local.recentStatus().members()) {
             names.put(member.self() ? "" : member.id(), member.handle());
         }
         return names;

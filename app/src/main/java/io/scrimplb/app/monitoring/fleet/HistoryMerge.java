@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /** Adds the series of several load balancers, step by step. Stateless. */
 final class HistoryMerge {
@@ -33,20 +32,23 @@ final class HistoryMerge {
      */
     static void merge(HistoryQuery query, Map<String, ArrayNode> byName, ObjectNode into) {
         List<JsonNode> parts = new ArrayList<>();
-byName.forEach((loadBalancer, entries) -> {
- if (query.scope() != HistoryQuery.Scope.LOAD_BALANCER || query.name().equals(loadBalancer)) { entries.forEach(parts::add); }
-});
-int points = HistorySpan.POINTS;
-int stepSeconds = query.span().stepSeconds();
-int last = parts.isEmpty() ? query.span().stepAt(Instant.now().getEpochSecond()) : last(parts);
-int first = last - points + 1;
-into.put("start", Instant.ofEpochSecond((long) first * stepSeconds).toString());
-into.put("step-seconds", stepSeconds);
-TrafficSeries.FIELDS.forEach(field -> sum(field, parts, first, points, into));
-percentiles(parts, first, points, into);
-}
+        byName.forEach((loadBalancer, entries) -> {
+            if (query.scope() != HistoryQuery.Scope.LOAD_BALANCER
+                    || query.name().equals(loadBalancer)) {
+                entries.forEach(parts::add);
+            }
+        });
+        int points = HistorySpan.POINTS;
+        int stepSeconds = query.span().stepSeconds();
+        int last = parts.isEmpty() ? query.span().stepAt(Instant.now().getEpochSecond()) : last(parts);
+        int first = last - points + 1;
+        into.put("start", Instant.ofEpochSecond((long) first * stepSeconds).toString());
+        into.put("step-seconds", stepSeconds);
+        TrafficSeries.FIELDS.forEach(field -> sum(field, parts, first, points, into));
+        percentiles(parts, first, points, into);
+    }
 
-/** The newest step that all have, except those that stopped taking samples. */
+    /** The newest step that all have, except those that stopped taking samples. */
     private static int last(List<JsonNode> parts) {
         int newest = parts.stream().mapToInt(HistoryMerge::last).max().orElse(0);
         return parts.stream()

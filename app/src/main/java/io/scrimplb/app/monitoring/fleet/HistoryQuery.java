@@ -15,7 +15,7 @@ public record HistoryQuery(HistorySpan span, Scope scope, String name) {
         FLEET,
         APPLICATION,
         LOAD_BALANCER
-}
+    }
 
     /**
      * @param span {@code 15m}, {@code 1h}, {@code 24h} or {@code 30d}
@@ -39,6 +39,4 @@ public record HistoryQuery(HistorySpan span, Scope scope, String name) {
         return of(words[0], Scope.valueOf(words[1].toUpperCase(Locale.ROOT)), words.length < 3 ? "" : words[2])
                 .orElseThrow(() -> new IllegalArgumentException("not a span: " + words[0]));
     }
-
-    
 }

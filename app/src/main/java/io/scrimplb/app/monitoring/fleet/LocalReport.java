@@ -13,6 +13,7 @@ import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -25,12 +26,14 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.toolbox.JSON;
@@ -43,7 +46,7 @@ public final class LocalReport {
     private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
     private static final double MILLIS_PER_SECOND = 1e3;
     /** Domains of an application in the list of all applications. Some have thousands. */
-    private static final int MAX_DOMAINS = 20;
+    static final int MAX_DOMAINS = 20;
 
     /** Requests in an answer. */
     static final int MAX_REQUESTS = 200;
@@ -54,6 +57,14 @@ public final class LocalReport {
     private static final DateTimeFormatter MILLIS =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
+    /** With more applications, a status takes milliseconds to make. */
+    private static final int MANY_APPLICATIONS = 500;
+
+    private static final long RECENT_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private record Taken(AdminStatus status, long nanos) {}
+
+    private volatile @Nullable Taken last;
     private final Supplier<AdminStatus> status;
     private final TrafficCounters traffic;
     private final Supplier<Map<String, String>> reasons;
@@ -77,18 +88,33 @@ public final class LocalReport {
         this.sampler = sampler;
     }
 
-    AdminStatus status() {
-        return status.get();
+    /** The status now. */
+    public AdminStatus status() {
+        AdminStatus now = status.get();
+        last = now.applications().size() > MANY_APPLICATIONS ? new Taken(now, System.nanoTime()) : null;
+        return now;
+    }
+
+    /** For what a page asks again and again: with many applications, the status that somebody has made in the last seconds. */
+    public AdminStatus recentStatus() {
+        Taken taken = last;
+        return taken != null && System.nanoTime() - taken.nanos < RECENT_NANOS ? taken.status : status();
     }
 
     /** @param only name of the only application to report; empty for all */
     ArrayNode applications(String only) {
-        TrafficSample sample = new TrafficSample(traffic, System.nanoTime());
+        return only.isEmpty()
+                ? applications(status(), name -> true, MAX_DOMAINS)
+                : applications(status(), only::equals, Integer.MAX_VALUE);
+    }
+
+    ArrayNode applications(AdminStatus of, Predicate<String> wanted, int maxDomains) {
+        TrafficSample sample = new TrafficSample(traffic, System.nanoTime(), wanted);
         Map<String, String> why = reasons.get();
         ArrayNode entries = JSON.arrayNode();
-        for (ApplicationStatus application : status.get().applications()) {
-            if (only.isEmpty() || application.name().equals(only)) {
-                entries.add(application(application, sample, why, only.isEmpty() ? MAX_DOMAINS : Integer.MAX_VALUE));
+        for (ApplicationStatus application : of.applications()) {
+            if (wanted.test(application.name())) {
+                entries.add(application(application, sample, why, maxDomains));
             }
         }
         return entries;
@@ -112,6 +138,10 @@ public final class LocalReport {
         for (EndpointStatus endpoint : application.endpoints()) {
             ObjectNode one = endpoints.addObject();
             one.put("address", endpoint.address()).put("member", endpoint.member());
+            one.put("label", endpoint.label());
+            if (!endpoint.machine().isEmpty()) {
+                one.put("machine", endpoint.machine());
+            }
             if (!endpoint.name().isEmpty()) {
                 one.put("name", endpoint.name());
             }
@@ -218,7 +248,7 @@ public final class LocalReport {
 
     ArrayNode certificates() {
         ArrayNode entries = JSON.arrayNode();
-        for (CertificateStatus certificate : status.get().certificates()) {
+        for (CertificateStatus certificate : recentStatus().certificates()) {
             ObjectNode entry = entries.addObject();
             entry.put("name", certificate.name())
                     .put("source", certificate.origin().label());
@@ -250,41 +280,64 @@ public final class LocalReport {
 
     /** @param only name of an application; empty for all */
     ArrayNode requests(String only) {
-        return requests(sampler.latest(only).stream().limit(MAX_REQUESTS).toList(), (request, entry) -> {});
+        List<SampledRequest> requests = sampler.latest(only);
+        Map<String, EndpointStatus> endpoints = endpointsOf(requests);
+        ArrayNode entries = JSON.arrayNode();
+        requests.stream().limit(MAX_REQUESTS).forEach(request -> write(request, endpoints, entries.addObject()));
+        return entries;
     }
 
     ArrayNode log(LogQuery query) {
-        return requests(sampler.log(query), (request, entry) -> {
-            entry.put("serial", request.place().serial())
-                    .put("omitted", request.place().omitted());
-            InetAddress client = request.client();
-            put(entry, "client", client == null ? null : client.getHostAddress());
-        });
+        List<SampledRequest> requests = sampler.log(query);
+        Map<String, EndpointStatus> endpoints = endpointsOf(requests);
+        ArrayNode entries = JSON.arrayNode();
+        requests.stream()
+                .filter(request -> query.matches(request, label(request, endpoints)))
+                .limit(query.limit())
+                .forEach(request -> {
+                    ObjectNode entry = write(request, endpoints, entries.addObject());
+                    entry.put("serial", request.place().serial())
+                            .put("omitted", request.place().omitted());
+                    InetAddress client = request.client();
+                    put(entry, "client", client == null || !query.clients() ? null : client.getHostAddress());
+                });
+        return entries;
     }
 
-    private ArrayNode requests(List<SampledRequest> requests, BiConsumer<SampledRequest, ObjectNode> more) {
-        Map<String, String> members = new HashMap<>();
-        for (ApplicationStatus application : status.get().applications()) {
-            application
-                    .endpoints()
-                    .forEach(endpoint -> members.put(application.name() + ' ' + endpoint.address(), endpoint.member()));
+    /** By application, a blank, and address. */
+    private Map<String, EndpointStatus> endpointsOf(List<SampledRequest> requests) {
+        Set<@Nullable String> names = new HashSet<>();
+        requests.forEach(request -> names.add(request.application()));
+        Map<String, EndpointStatus> endpoints = new HashMap<>();
+        for (ApplicationStatus application : recentStatus().applications()) {
+            if (names.contains(application.name())) {
+                application
+                        .endpoints()
+                        .forEach(endpoint -> endpoints.put(application.name() + ' ' + endpoint.address(), endpoint));
+            }
         }
-        ArrayNode entries = JSON.arrayNode();
-        requests.forEach(request -> {
-            ObjectNode entry = entries.addObject();
-            entry.put("time", MILLIS.format(request.time()));
-            put(entry, "application", request.application());
-            entry.put("method", request.method()).put("url", request.url());
-            entry.put("status", request.status());
-            entry.put("duration-seconds", TrafficStats.rounded(request.durationNanos() / NANOS_PER_SECOND));
-            put(entry, "endpoint", request.endpoint());
-            put(entry, "member", members.get(request.application() + ' ' + request.endpoint()));
-            put(entry, "error", request.error());
-            put(entry, "request-id", request.requestId());
-            entry.put("slow", request.slow());
-            more.accept(request, entry);
-        });
-        return entries;
+        return endpoints;
+    }
+
+    private static @Nullable String label(SampledRequest request, Map<String, EndpointStatus> endpoints) {
+        String address = request.endpoint();
+        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + address);
+        return endpoint != null ? endpoint.label() : address == null ? null : EndpointLabels.ofUnknown(address);
+    }
+
+    private static ObjectNode write(SampledRequest request, Map<String, EndpointStatus> endpoints, ObjectNode entry) {
+        EndpointStatus endpoint = endpoints.get(request.application() + ' ' + request.endpoint());
+        entry.put("time", MILLIS.format(request.time()));
+        put(entry, "application", request.application());
+        entry.put("method", request.method()).put("url", request.url());
+        entry.put("status", request.status());
+        entry.put("duration-seconds", TrafficStats.rounded(request.durationNanos() / NANOS_PER_SECOND));
+        put(entry, "endpoint", request.endpoint());
+        put(entry, "label", label(request, endpoints));
+        put(entry, "member", endpoint == null ? null : endpoint.member());
+        put(entry, "error", request.error());
+        put(entry, "request-id", request.requestId());
+        return entry.put("slow", request.slow());
     }
 
     private static void put(ObjectNode entry, String field, @Nullable String text) {

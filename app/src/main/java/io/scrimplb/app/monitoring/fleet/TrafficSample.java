@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /** The recent traffic of this load balancer at one moment, by application and endpoint. */
 final class TrafficSample {
@@ -31,19 +32,32 @@ final class TrafficSample {
 
     /** @param nowNanos as {@link System#nanoTime()} */
     TrafficSample(TrafficCounters source, long nowNanos) {
+        this(source, nowNanos, name -> true);
+    }
+
+    /** @param wanted names of the applications that the sample is about */
+    TrafficSample(TrafficCounters source, long nowNanos, Predicate<String> wanted) {
         this.source = source;
         this.nowNanos = nowNanos;
         this.seconds = RecentPeriod.RATE.seconds(nowNanos);
         for (RequestCounters counters : source.requests()) {
-            requests.computeIfAbsent(counters.application(), name -> new ArrayList<>())
-                    .add(counters);
+            if (wanted.test(counters.application())) {
+                requests.computeIfAbsent(counters.application(), name -> new ArrayList<>())
+                        .add(counters);
+            }
         }
         for (EndpointCounters counters : source.endpoints()) {
-            endpoints
-                    .computeIfAbsent(counters.application(), name -> new HashMap<>())
-                    .put(counters.backend(), counters);
+            if (wanted.test(counters.application())) {
+                endpoints
+                        .computeIfAbsent(counters.application(), name -> new HashMap<>())
+                        .put(counters.backend(), counters);
+            }
         }
-        source.applications().forEach(counters -> applications.put(counters.application(), counters));
+        for (ApplicationCounters counters : source.applications()) {
+            if (wanted.test(counters.application())) {
+                applications.put(counters.application(), counters);
+            }
+        }
     }
 
     TrafficStats endpoint(String application, String address) {

@@ -14,6 +14,7 @@ import io.scrimplb.app.feature.cluster.KnownSeeds;
 import io.scrimplb.app.feature.metrics.Metrics;
 import io.scrimplb.app.monitoring.metrics.ClusterMetrics;
 import io.scrimplb.app.process.StartException;
+import io.scrimplb.app.process.Version;
 import io.scrimplb.app.routing.registry.MemberEvent;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.ClusterView;
@@ -91,7 +92,7 @@ final class BackendMembership implements Feature, MembershipEvents, Announcer.Au
 
     @Override
     public void announce(Announcement announcement, Announcement located) {
-        joined().announce(located);
+        joined().announce(located.by(Version.current()));
     }
 
     /** Passes on each new address of this host. Only after {@link #start}. */

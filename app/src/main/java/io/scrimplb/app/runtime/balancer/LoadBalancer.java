@@ -266,7 +266,8 @@ public final class LoadBalancer implements RunningRole {
         store.listen(config::use);
 
         var events = new EventLog(clock);
-        store.listen(new ConfigurationChanges(events));
+        var changes = new ConfigurationChanges(events);
+        store.listen(changes);
 
         // ---- The edge and the orchestrator
         BooleanSupplier ready = () -> readiness.notReady().isEmpty();
@@ -304,7 +305,8 @@ public final class LoadBalancer implements RunningRole {
         all.addAll(List.of(local, tunnels, tree, conditions, checks, leases, away, rollouts));
         all.addAll(own.features());
         all.addAll(List.of(bans, rates, Feature.onOpen(to -> to.addResources(BanResources.of(bans)))));
-        all.addAll(monitoring.features(peers, requestLogs, events, clock));
+        var records = new Monitoring.Records(requestLogs, events, changes, files, replacing);
+        all.addAll(monitoring.features(peers, records, access, conditions, clock));
         all.addAll(List.of(auth, dns, virtualIp, orchestrator, routing, renewals));
         all.add(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));

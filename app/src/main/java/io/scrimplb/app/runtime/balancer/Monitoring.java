@@ -3,6 +3,7 @@ package io.scrimplb.app.runtime.balancer;
 import io.scrimplb.app.api.DoctorResource;
 import io.scrimplb.app.api.FleetResources;
 import io.scrimplb.app.api.HistoryResources;
+import io.scrimplb.app.api.MachineResource;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.config.LoadBalancerConfig;
 import io.scrimplb.app.feature.Feature;
@@ -15,16 +16,22 @@ import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.PeerProbe;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
 import io.scrimplb.app.monitoring.fleet.AdminStatus;
+import io.scrimplb.app.monitoring.fleet.ConfigurationChanges;
 import io.scrimplb.app.monitoring.fleet.EventFeed;
 import io.scrimplb.app.monitoring.fleet.EventLog;
 import io.scrimplb.app.monitoring.fleet.FailureEvents;
 import io.scrimplb.app.monitoring.fleet.FleetMonitor;
 import io.scrimplb.app.monitoring.fleet.FleetView;
 import io.scrimplb.app.monitoring.fleet.LocalReport;
+import io.scrimplb.app.monitoring.fleet.Overview;
+import io.scrimplb.app.monitoring.fleet.SavedHistory;
 import io.scrimplb.app.monitoring.fleet.TrafficHistory;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.store.credentials.AccessControl;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.time.Clock;
@@ -46,18 +53,44 @@ record Monitoring(
         ClusterMembership cluster,
         Supplier<ProxySpec> spec) {
 
+    /**
+     * What the history is made of and kept in.
+     *
+     * @param replacing whether another process has served the clients until now
+     */
+    record Records(
+            RequestLogs requestLogs,
+            EventLog events,
+            ConfigurationChanges changes,
+            SavedStates files,
+            boolean replacing) {}
+
     /** Starts nothing. */
-    List<Feature> features(Peers peers, RequestLogs requestLogs, EventLog events, Clock clock) {
+    List<Feature> features(
+            Peers peers, Records records, AccessControl access, MemberConditions conditions, Clock clock) {
+        RequestLogs requestLogs = records.requestLogs();
+        EventLog events = records.events();
         Supplier<LoadBalancerConfig> current = () -> config.loaded().config().loadBalancer();
         var history = new TrafficHistory(proxy.traffic(), clock, new FailureEvents(events, requestLogs.sampler()));
-        var monitor = new FleetMonitor(status, routing::isSettled, events, history, Worker.named("monitor"));
+
         var report = new LocalReport(
                 status,
                 proxy.traffic(),
                 () -> EndpointProblems.reasons(proxy),
                 cluster::seedStatus,
                 requestLogs.sampler());
+        var monitor = new FleetMonitor(
+                report::status,
+                routing::isSettled,
+                events,
+                history,
+                new SavedHistory(records.files(), history, events, records.replacing()),
+                () -> config.shared().closed(clock.instant()),
+                Worker.named("monitor"));
         var fleet = new FleetView(report, events, history, peers);
+        var overview =
+                new Overview(fleet, spec, config::shared, () -> current.get().tls());
+        var machines = new MachineResource(access, fleet, conditions, config::shared);
         var eventFeed = new EventFeed(fleet);
         var alerts = new AlertFeature(
                 () -> routing.isSettled() ? Optional.of(status.get()) : Optional.empty(),
@@ -71,13 +104,13 @@ record Monitoring(
                 status, () -> cluster.joined().view(), current, proxy.traffic(), fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
             register(to.metrics());
-            to.addResources(new FleetResources(fleet, eventFeed).all());
+            to.addResources(new FleetResources(fleet, eventFeed, overview, records.changes()::isCurrent).all());
             to.addResources(new HistoryResources(fleet).all());
             var seeds = new SeedCheck(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
             to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(peerProbe, seeds))));
         });
-        return List.of(requestLogs, monitor, eventFeed, fleet, alerts, peerProbe, pages);
+        return List.of(requestLogs, monitor, eventFeed, fleet, alerts, peerProbe, machines, pages);
     }
 
     private void register(Metrics metrics) {

@@ -8,6 +8,7 @@ import io.scrimplb.app.feature.peers.SimulatedNetwork;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.fleet.HistoryQuery.Scope;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.testing.TestClock;
 import java.lang.management.ManagementFactory;
@@ -16,6 +17,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -44,6 +46,7 @@ final class HistoryTest {
             fleet.get(balancer).traffic.requests.add(made);
             return made;
         });
+        fleet.get(balancer).serve(application, count, status >= 500 ? count : 0, 100);
         for (int i = 0; i < count; i++) {
             of.responded(0, millis * MILLISECOND, nanos);
             of.finished(0, status, millis * MILLISECOND, nanos);
@@ -67,6 +70,15 @@ final class HistoryTest {
                 .read(FleetPart.HISTORY, query.text())
                 .path("history")
                 .path(0);
+    }
+
+    private List<String> charted(String... names) {
+        return Stream.of(names)
+                .filter(name -> !fleet.get("lb-a")
+                        .history
+                        .read(new HistoryQuery(HistorySpan.HOUR, Scope.APPLICATION, name))
+                        .isEmpty())
+                .toList();
     }
 
     private static JsonNode newest(JsonNode series, String field) {
@@ -109,15 +121,8 @@ final class HistoryTest {
         requests("lb-b", "blog", 10, 200, 10);
         pass(STEP, "lb-a", "lb-b");
 
-        for (Scope scope : List.of(Scope.FLEET, Scope.APPLICATIONS)) {
-            JsonNode history = read("15m", scope, "");
-            JsonNode series = scope == Scope.FLEET
-                    ? history
-                    : history.path("applications").path(0);
-            assertThat(newest(series, "requests-per-second").asDouble())
-                    .as(scope.name())
-                    .isPositive();
-        }
+        assertThat(newest(read("15m", Scope.FLEET, ""), "requests-per-second").asDouble())
+                .isPositive();
     }
 
     @Test
@@ -130,14 +135,9 @@ final class HistoryTest {
         fleet.get("lb-a").clock.advance(STEP);
         fleet.get("lb-a").history.sample(nanos);
 
-        JsonNode all = read("15m", Scope.APPLICATIONS, "").path("applications").path(0);
-
         assertThat(newest(read("15m", Scope.APPLICATION, "blog"), "requests-per-second")
                         .asDouble())
                 .isEqualTo(before);
-        assertThat(all.path("name").asText()).isEqualTo("blog");
-        assertThat(all.path("requests-per-second")).hasSize(75);
-        assertThat(newest(all, "requests-per-second").asDouble()).isEqualTo(before);
     }
 
     @Test
@@ -203,16 +203,13 @@ final class HistoryTest {
         }
         requests("lb-a", "d", 10, 200, 1);
         pass(STEP, "lb-a");
-        assertThat(read("15m", Scope.APPLICATIONS, "").path("applications").findValuesAsText("name"))
-                .as("the test allows three")
-                .containsExactly("a", "b", "c");
+        assertThat(charted("a", "b", "c", "d")).as("the test allows three").containsExactly("a", "b", "c");
 
         pass(Duration.ofMinutes(16), "lb-a");
         requests("lb-a", "d", 10, 200, 1);
         pass(STEP, "lb-a");
 
-        assertThat(read("1h", Scope.APPLICATIONS, "").path("applications").findValuesAsText("name"))
-                .containsExactly("b", "c", "d");
+        assertThat(charted("a", "b", "c", "d")).containsExactly("b", "c", "d");
     }
 
     @Test
@@ -223,6 +220,9 @@ final class HistoryTest {
             RequestCounters busy = new RequestCounters("app" + i, "443", 1);
             busy.finished(0, 200, MILLISECOND, nanos);
             traffic.requests.add(busy);
+            ApplicationCounters usage = new ApplicationCounters("app" + i, 1);
+            usage.request(0);
+            traffic.applications.add(usage);
         }
         ThreadMXBean memory = (ThreadMXBean) ManagementFactory.getThreadMXBean();
         TrafficHistory none = new TrafficHistory(traffic, new TestClock(), failures, 0);
@@ -234,8 +234,8 @@ final class HistoryTest {
         all.sample(nanos);
         long kept = memory.getCurrentThreadAllocatedBytes() - between - (between - start);
 
-        assertThat(kept).isBetween(2L << 20, 5L << 20);
+        assertThat(kept).isBetween(3L << 20, 8L << 20);
         assertThat(TrafficHistory.maxApplications(64 << 20)).isBetween(40, 100);
-        assertThat(TrafficHistory.maxApplications(8L << 30)).isBetween(300, 600);
+        assertThat(TrafficHistory.maxApplications(8L << 30)).isBetween(250, 600);
     }
 }

@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.testing.AdjustedClock;
 import io.scrimplb.testing.TestClock;
 import java.net.InetSocketAddress;
@@ -73,6 +74,24 @@ final class MonitoredBalancer {
         network.join(
                 new Member("id-" + name, name, Role.LOAD_BALANCER, InetSocketAddress.createUnresolved(name, 9999)),
                 peers);
+    }
+
+    /** Counts the usage of an application. Each request has one byte, and its response the others. */
+    void serve(String application, int requests, int failed, int bytesEach) {
+        ApplicationCounters counters = traffic.applications.stream()
+                .filter(one -> one.application().equals(application))
+                .findFirst()
+                .orElseGet(() -> {
+                    traffic.applications.add(new ApplicationCounters(application, 1));
+                    return traffic.applications.get(traffic.applications.size() - 1);
+                });
+        for (int i = 0; i < requests; i++) {
+            counters.request(0);
+            counters.transferred(0, 1, bytesEach - 1);
+            if (i < failed) {
+                counters.failed(0);
+            }
+        }
     }
 
     AdminStatus status() {
