@@ -44,8 +44,8 @@ public record EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> r
     }
 
     @Override
-    public void inquired(Member member, long number, Application application) {
-        toAll(events -> events.inquired(member, number, application));
+    public void inquired(Member member, Inquiry inquiry) {
+        toAll(events -> events.inquired(member, inquiry));
     }
 
     @Override

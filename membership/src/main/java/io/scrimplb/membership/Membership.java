@@ -74,7 +74,7 @@ public interface Membership extends MessageSender, AutoCloseable {
      * Asks a load balancer, which may be this member, what it does with an application. That changes nothing there. Returns at once. The
      * question or the answer may be lost; see {@link MembershipEvents#placed}.
      */
-    void inquire(String loadBalancerId, long number, Application application);
+    void inquire(String loadBalancerId, Inquiry inquiry);
 
     /** Answers {@link MembershipEvents#inquired}. Returns at once. Both lists are cut as those of a {@link #report}. */
     void answer(String memberId, Placement placement);

@@ -49,7 +49,7 @@ public interface MembershipEvents {
     default void progressed(Member loadBalancer, DrainProgress progress) {}
 
     /** A member of the current view, maybe this one, asks this load balancer about an application; see {@link Membership#inquire}. */
-    default void inquired(Member member, long number, Application application) {}
+    default void inquired(Member member, Inquiry inquiry) {}
 
     /** A load balancer has answered {@link Membership#inquire}. */
     default void placed(Placement placement) {}

@@ -93,8 +93,9 @@ final class AddedApplications implements ApplicationSource {
         return read;
     }
 
-    synchronized boolean has(String name) {
-        return added != null && added.containsKey(name);
+    /** Those that are offered, by name. Reads no file. */
+    synchronized Map<String, ApplicationFlag> offered() {
+        return added == null ? Map.of() : added;
     }
 
     private Map<String, ApplicationFlag> parse(String text) throws IOException {

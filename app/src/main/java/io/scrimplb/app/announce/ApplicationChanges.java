@@ -4,10 +4,12 @@ import io.scrimplb.app.config.AllowedDirs;
 import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.config.ApplicationFlag;
 import io.scrimplb.app.config.DockerConfig;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.local.server.HiddenHomes;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -20,6 +22,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -71,46 +74,70 @@ public final class ApplicationChanges implements MembershipEvents {
         var unused = answers.offer(placement);
     }
 
+    /** The applications of {@link #add}, by name. Never blocks for long. */
+    public Map<String, ApplicationFlag> added() {
+        return added.map(AddedApplications::offered).orElse(Map.of());
+    }
+
     /**
-     * Adds an application for good. Adding the same one again changes nothing.
+     * Checks whether {@link #add} may add an application, and tells what that would do.
      *
      * @throws IllegalArgumentException if it is invalid
      */
-    public synchronized Placement add(ApplicationFlag flag) throws RefusedException {
+    public synchronized Effects effectsOfAdding(ApplicationFlag flag) throws RefusedException {
         ApplicationConfig config = flag.toConfig();
-        String name = config.name();
         Optional<String> fault = config.local().flatMap(this::fault);
         if (fault.isPresent()) {
             throw new RefusedException(fault.get());
         }
-        // The load balancer looks only at the routes. A directory has no port yet, and a host name no address.
-        Application routes = config.toApplication().at(1, null);
         try {
-            AddedApplications saved = added.orElseThrow(() -> new IOException("this process has no state directory"));
-            ApplicationFlag before = saved.all().get(name);
-            Optional<String> origin = announcer.origin(name).filter(place -> !place.equals(saved.name()));
+            AddedApplications saved = saved();
+            ApplicationFlag before = saved.all().get(flag.name());
+            Optional<String> origin = announcer.origin(flag.name()).filter(place -> !place.equals(saved.name()));
             if (origin.isPresent()) {
                 throw new RefusedException("an application of this name is defined by " + origin.get()
                         + "; change it there, or choose another name");
             }
-            if (before != null && !before.equals(flag)) {
-                throw new RefusedException("it exists already as " + before.text()
-                        + "; choose another name, or first run: scrimp remove " + name);
+            if (flag.equals(before)) {
+                return Effects.NONE;
             }
-            if (before != null) {
-                return withNotes(ask(routes, true), name);
+            Effects effects = effects(ask(Inquiry.Question.ADDING, flag));
+            return before == null
+                    ? effects
+                    : new Effects(List.of(), List.of(flag.text() + " replaces " + before.text()), false).and(effects);
+        } catch (IOException e) {
+            throw new RefusedException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** Adds an application for good, or replaces the added one of that name. Call {@link #effectsOfAdding} first. */
+    public synchronized Placement add(ApplicationFlag flag) throws RefusedException {
+        try {
+            AddedApplications saved = saved();
+            Optional<ApplicationFlag> before = Optional.ofNullable(saved.all().get(flag.name()));
+            boolean changes = !before.equals(Optional.of(flag));
+            if (changes) {
+                saved.set(flag.name(), Optional.of(flag));
             }
-            var unused = ask(routes, false);
-            saved.set(name, Optional.of(flag));
             try {
-                return withNotes(ask(routes, true), name);
+                return withNotes(ask(Inquiry.Question.SERVING, flag), flag.name());
             } catch (RefusedException e) {
-                saved.set(name, Optional.empty());
+                if (changes) {
+                    saved.set(flag.name(), before);
+                }
                 throw e;
             }
         } catch (IOException e) {
             throw new RefusedException(String.valueOf(e.getMessage()));
         }
+    }
+
+    private AddedApplications saved() throws IOException {
+        return added.orElseThrow(() -> new IOException("this process has no state directory"));
+    }
+
+    private static Effects effects(Placement answer) {
+        return new Effects(answer.takesAway(), answer.notes(), answer.state() == Placement.State.TO_CONFIRM);
     }
 
     private Optional<String> fault(LocalTarget target) {
@@ -137,14 +164,16 @@ public final class ApplicationChanges implements MembershipEvents {
         return new Placement(served.number(), served.state(), served.urls(), notes);
     }
 
-    /** @param untilServed false if any answer will do that is no refusal */
-    private Placement ask(Application application, boolean untilServed) throws RefusedException {
+    /** The question whether it is served is repeated until it is. */
+    private Placement ask(Inquiry.Question question, ApplicationFlag flag) throws RefusedException {
+        // The load balancer looks only at the routes. A directory has no port yet, and a host name no address.
+        Application application = flag.toConfig().toApplication().at(1, null);
         long number = ++lastNumber;
         long end = System.nanoTime() + PATIENCE.toNanos();
         boolean answered = false;
         answers.clear();
         for (int round = 1; System.nanoTime() - end < 0; round++) {
-            inquire(number, application, round);
+            inquire(new Inquiry(number, question, application), round);
             long next = System.nanoTime() + ASK_AGAIN.after(round).toNanos();
             for (Placement answer = poll(next); answer != null; answer = poll(next)) {
                 if (answer.number() != number) {
@@ -153,7 +182,7 @@ public final class ApplicationChanges implements MembershipEvents {
                 if (answer.state() == Placement.State.REFUSED) {
                     throw new RefusedException(String.join("; ", answer.notes()));
                 }
-                if (!untilServed || answer.state() == Placement.State.SERVED) {
+                if (question != Inquiry.Question.SERVING || answer.state() == Placement.State.SERVED) {
                     return answer;
                 }
                 answered = true;
@@ -169,7 +198,7 @@ public final class ApplicationChanges implements MembershipEvents {
     }
 
     /** A load balancer asks itself. A backend asks one after the other. */
-    private void inquire(long number, Application application, int round) {
+    private void inquire(Inquiry inquiry, int round) {
         cluster.get().ifPresent(joined -> {
             ClusterView view = joined.view();
             List<Member> asked = view.self().role() == Role.LOAD_BALANCER
@@ -178,7 +207,7 @@ public final class ApplicationChanges implements MembershipEvents {
                             .filter(member -> member.role() == Role.LOAD_BALANCER)
                             .toList();
             if (!asked.isEmpty()) {
-                joined.inquire(asked.get(round % asked.size()).id(), number, application);
+                joined.inquire(asked.get(round % asked.size()).id(), inquiry);
             }
         });
     }
@@ -192,25 +221,43 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /**
-     * Removes an application of {@link #add}.
-     *
-     * @return false if this process has no application of that name
-     */
-    public synchronized boolean remove(String name) throws RefusedException {
-        boolean removed = added.isPresent() && added.get().has(name);
+    /** What {@link #remove} would do; empty if this process has no application of that name. */
+    public synchronized Optional<Effects> effectsOfRemoving(String name) throws RefusedException {
+        ApplicationFlag flag = added().get(name);
+        if (flag == null) {
+            refuseIfDefined(name);
+            return Optional.empty();
+        }
+        // An application can be removed also while no load balancer answers.
+        Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
-            if (removed) {
-                added.get().set(name, Optional.empty());
+            boolean alone = cluster.get()
+                    .map(joined -> joined.view().count(Role.LOAD_BALANCER) == 0)
+                    .orElse(true);
+            Effects effects = alone ? unknown : effects(ask(Inquiry.Question.REMOVING, flag));
+            return Optional.of(effects.takesAway().isEmpty() ? unknown.and(effects) : effects);
+        } catch (RefusedException silent) {
+            return Optional.of(unknown);
+        }
+    }
+
+    /** Removes an application of {@link #add}, if there is one. */
+    public synchronized void remove(String name) throws RefusedException {
+        try {
+            if (added().containsKey(name)) {
+                saved().set(name, Optional.empty());
             }
         } catch (IOException e) {
             throw new RefusedException(String.valueOf(e.getMessage()));
         }
+        refuseIfDefined(name);
+    }
+
+    private void refuseIfDefined(String name) throws RefusedException {
         Optional<String> origin = announcer.origin(name);
         if (origin.isPresent()) {
             throw new RefusedException("it is defined by " + origin.get() + "; " + howToRemove(origin.get()));
         }
-        return removed;
     }
 
     private static String howToRemove(String origin) {

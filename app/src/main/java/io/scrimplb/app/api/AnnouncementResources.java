@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.AnnouncedApplication;
 import io.scrimplb.app.config.ApplicationVersion;
 import io.scrimplb.app.config.ConfigException;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.config.schema.BadValueException;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.NetworkTypes;
@@ -86,15 +87,26 @@ public final class AnnouncementResources {
             InetAddress client = withoutZone(request.client());
             InetAddress address = announced.address().orElse(client);
             checkAddress(address, client, request.caller().claims());
-            LeaseService.Stored<LeaseView> lease = await(leases.announce(new LeaseRequest(
+            var wanted = new LeaseRequest(
                     announced.application().toApplication(),
                     address,
                     client,
                     request.caller().claims(),
                     request.caller().credential(),
                     request.caller().name(),
-                    length)));
+                    length);
+            Effects effects = await(leases.effectsOf(wanted));
+            Optional<Reply> unsaved = Confirmation.isDryRun(request)
+                    ? Optional.of(json(200, Confirmation.preview(effects)))
+                    : Confirmation.refusal(request, effects);
+            if (unsaved.isPresent()) {
+                return unsaved.get();
+            }
+            LeaseService.Stored<LeaseView> lease = await(leases.announce(wanted));
             ObjectNode json = mapper.createObjectNode();
+            if (!effects.takesAway().isEmpty()) {
+                Confirmation.write(effects, json);
+            }
             boolean served = write(lease.result(), json);
             Replication replication = lease.replication();
             json.put("message", withMissing(json.path("message").asText(), replication));

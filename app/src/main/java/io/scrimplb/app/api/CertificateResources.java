@@ -9,29 +9,31 @@ import io.scrimplb.app.feature.admin.Reply;
 import io.scrimplb.app.feature.admin.Resource;
 import io.scrimplb.seed.io.JsonTrees;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** What operators can do with certificates. Thread-safe. */
 public final class CertificateResources {
-    private final Optional<AcmeService> automatic;
+    private final Supplier<Optional<AcmeService>> automatic;
     private final JsonTrees json = new JsonTrees();
 
-    private CertificateResources(Optional<AcmeService> automatic) {
+    private CertificateResources(Supplier<Optional<AcmeService>> automatic) {
         this.automatic = automatic;
     }
 
     /** @param automatic empty without {@code acme} in the configuration */
-    public static Resource of(Optional<AcmeService> automatic) {
+    public static Resource of(Supplier<Optional<AcmeService>> automatic) {
         CertificateResources resources = new CertificateResources(automatic);
         return new Resource("POST", "/api/v1/certificates/{name}/renew", Access.OPERATE, resources::renew);
     }
 
     private Reply renew(AdminRequest request) throws JsonProcessingException {
-        if (automatic.isEmpty()) {
+        Optional<AcmeService> service = automatic.get();
+        if (service.isEmpty()) {
             return Reply.text(404, "this load balancer orders no certificates; its configuration has no 'acme'");
         }
         RenewalReply reply;
         try {
-            reply = automatic.get().renew(request.variable("name"));
+            reply = service.get().renew(request.variable("name"));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return Reply.text(503, "this load balancer is about to stop; ask another one");

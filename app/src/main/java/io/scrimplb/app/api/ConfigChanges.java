@@ -3,6 +3,7 @@ package io.scrimplb.app.api;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.feature.admin.AdminRequest;
 import io.scrimplb.app.feature.admin.Reply;
 import io.scrimplb.app.store.ConfigStore;
@@ -109,19 +110,27 @@ final class ConfigChanges {
                 patched);
         Configuration before = store.current();
         Configuration candidate = before.with(candidate(edit, before));
-        ObjectNode json = JsonNodeFactory.instance.objectNode();
-        if (request.parameter("dry-run").filter("true"::equals).isPresent()) {
+        Effects effects = rules.effects(before, candidate);
+        Optional<Reply> unsaved = Confirmation.isDryRun(request)
+                ? Optional.of(dryRun(before, candidate, key, effects))
+                : Confirmation.refusal(request, effects);
+        if (unsaved.isPresent()) {
+            // The store would have checked both.
             check(
                     expected,
                     key,
                     Optional.ofNullable(before.documents().get(key)).map(Document::current));
-            return dryRun(before, candidate, key, json);
+            List<String> problems = rules.newProblems(before, candidate);
+            if (!problems.isEmpty()) {
+                throw new StoreException(StoreException.Kind.INVALID, String.join("\n", problems));
+            }
+            return unsaved.get();
         }
-        List<String> effects = rules.effects(before, candidate);
+        ObjectNode json = JsonNodeFactory.instance.objectNode();
         SaveResult saved = store.save(edit);
         json.put("message", saved.replication().message());
         RevisionJson.write(saved.revision(), json);
-        effects.forEach(json.putArray("effects")::add);
+        Confirmation.write(effects, json);
         return ReplicatedReply.of(saved.replication(), json).with("ETag", RevisionJson.tag(saved.revision()));
     }
 
@@ -133,14 +142,8 @@ final class ConfigChanges {
         return Revision.of(edit.key(), parents, content, edit.author(), Instant.EPOCH, edit.comment());
     }
 
-    private Reply dryRun(Configuration before, Configuration candidate, DocumentKey key, ObjectNode json)
-            throws StoreException {
-        List<String> problems = rules.newProblems(before, candidate);
-        if (!problems.isEmpty()) {
-            throw new StoreException(StoreException.Kind.INVALID, String.join("\n", problems));
-        }
-        json.put("message", "valid; nothing was changed");
-        rules.effects(before, candidate).forEach(json.putArray("effects")::add);
+    private static Reply dryRun(Configuration before, Configuration candidate, DocumentKey key, Effects effects) {
+        ObjectNode json = Confirmation.preview(effects);
         ArrayNode changes = json.putArray("changes");
         JsonDiff.write(content(before, key), content(candidate, key), changes);
         return RevisionJson.reply(200, json);

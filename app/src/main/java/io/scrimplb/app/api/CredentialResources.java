@@ -25,6 +25,8 @@ import io.scrimplb.seed.io.IoErrorText;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -123,7 +125,14 @@ public final class CredentialResources {
         ArrayNode list = answer.putArray("tokens");
         for (IssuedCredential one : access.directory().tokens()) {
             ObjectNode row = list.addObject().put("id", one.id()).put("name", one.name());
-            row.put("kind", one.kind() == IssuedCredential.Kind.INVITATION ? "invitation" : "token");
+            row.put(
+                    "kind",
+                    switch (one.kind()) {
+                        case INVITATION -> "invitation";
+                        case TICKET -> "link";
+                        case SESSION -> "session";
+                        default -> "token";
+                    });
             row.put("role", one.role());
             one.expires().ifPresent(end -> row.put("expires", end.toString()));
             ClaimsJson.write(one.claims(), row.putObject("limits"));
@@ -134,8 +143,10 @@ public final class CredentialResources {
     /** Whoever can invite can get the secret, which would outlast their own token. */
     private CompletableFuture<Reply> invite(Caller caller, JsonNode body) {
         if (!caller.ownsProcess()) {
-            return CompletableFuture.completedFuture(Reply.text(
-                    403, "an invitation needs the admin-token, or 'scrimp invite' on the machine of a load balancer"));
+            return CompletableFuture.completedFuture(
+                    Reply.text(
+                            403,
+                            "an invitation needs the admin-token, the link of 'scrimp console', or 'scrimp invite' on the machine of a load balancer"));
         }
         body.fieldNames().forEachRemaining(field -> {
             if (!INVITATION_FIELDS.contains(field) || !body.get(field).isTextual()) {
@@ -152,6 +163,7 @@ public final class CredentialResources {
                     "a load balancer may do everything; domains, ports and addresses limit only a backend");
         }
         Duration ttl = TokenFlags.ttl(text.apply("ttl").orElse(DEFAULT_TTL));
+        Instant end = Instant.now().plus(ttl).truncatedTo(ChronoUnit.SECONDS);
         return access.invite(
                         text.apply("name").orElse(""),
                         role,
@@ -161,7 +173,11 @@ public final class CredentialResources {
                 .thenApply(made -> {
                     ObjectNode answer = json.createObjectNode()
                             .put("invitation", made.result().reveal());
-                    answer.put("id", made.result().id());
+                    answer.put(
+                            "command",
+                            "scrimp " + IssuedCredential.label(role) + " --join "
+                                    + made.result().reveal());
+                    answer.put("id", made.result().id()).put("expires", end.toString());
                     made.result().addresses().stream().map(Seed::hostPort).forEach(answer.putArray("hosts")::add);
                     return ReplicatedReply.of(made.replication(), answer);
                 });

@@ -1,9 +1,11 @@
 package io.scrimplb.app.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.announce.ApplicationChanges;
 import io.scrimplb.app.config.ApplicationFlag;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.feature.admin.Access;
 import io.scrimplb.app.feature.admin.AdminRequest;
 import io.scrimplb.app.feature.admin.Reply;
@@ -12,6 +14,7 @@ import io.scrimplb.membership.Placement;
 import io.scrimplb.seed.io.JsonTrees;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +28,7 @@ public final class LocalApplicationResources {
     private static final Logger log = LoggerFactory.getLogger(LocalApplicationResources.class);
     private static final Reply FORBIDDEN = Reply.text(
             403,
-            "only the user of this process and root may add and remove its applications; run the command on its machine as one of them, or send the admin-token");
+            "only the user of this process and root may add and remove its applications; run the command on its machine as one of them, log in with the link of 'scrimp console', or send the admin-token");
 
     private final ApplicationChanges changes;
     private final JsonTrees json = new JsonTrees();
@@ -37,11 +40,21 @@ public final class LocalApplicationResources {
     static List<Resource> of(ApplicationChanges changes) {
         var resources = new LocalApplicationResources(changes);
         return List.of(
+                new Resource("GET", PATH, Access.READ, request -> resources.list()),
                 new Resource("POST", PATH, Access.OPERATE, resources::add),
                 new Resource("DELETE", PATH + "/{name}", Access.OPERATE, resources::remove));
     }
 
-    private Reply add(AdminRequest request) throws IOException {
+    private Reply list() {
+        ObjectNode answer = json.createObjectNode();
+        ArrayNode all = answer.putArray("applications");
+        changes.added()
+                .forEach((name, flag) -> all.addObject().put("name", name).put("application", flag.text()));
+        return RevisionJson.reply(200, answer);
+    }
+
+    /** One change at a time, so that none comes between another one and its preview. */
+    private synchronized Reply add(AdminRequest request) throws IOException {
         if (!request.caller().ownsProcess()) {
             return FORBIDDEN;
         }
@@ -53,9 +66,21 @@ public final class LocalApplicationResources {
                         403,
                         "a directory or socket can be added only on the machine itself; run scrimp add there, as the user of the process or with sudo");
             }
+            Effects effects = changes.effectsOfAdding(flag);
+            ObjectNode answer =
+                    Confirmation.isDryRun(request) ? Confirmation.preview(effects) : json.createObjectNode();
+            Optional.ofNullable(changes.added().get(flag.name()))
+                    .filter(before -> !before.equals(flag))
+                    .ifPresent(before -> answer.put("replaces", before.text()));
+            Optional<Reply> unsaved = Confirmation.isDryRun(request)
+                    ? Optional.of(RevisionJson.reply(200, answer))
+                    : Confirmation.refusal(request, effects);
+            if (unsaved.isPresent()) {
+                return unsaved.get();
+            }
             Placement served = changes.add(flag);
             log.info("{} has added the application {}", request.caller().name(), flag.text());
-            ObjectNode answer = json.createObjectNode();
+            Confirmation.write(effects, answer);
             served.urls().forEach(answer.putArray("urls")::add);
             served.notes().forEach(answer.putArray("notes")::add);
             return Reply.json(200, json.writeValueAsBytes(answer));
@@ -68,17 +93,27 @@ public final class LocalApplicationResources {
         }
     }
 
-    private Reply remove(AdminRequest request) {
+    private synchronized Reply remove(AdminRequest request) {
         if (!request.caller().ownsProcess()) {
             return FORBIDDEN;
         }
         String name = request.variable("name");
         try {
-            if (!changes.remove(name)) {
+            Effects effects = changes.effectsOfRemoving(name).orElse(null);
+            if (effects == null) {
                 return Reply.text(404, "this process has no application of that name");
             }
+            Optional<Reply> unsaved = Confirmation.isDryRun(request)
+                    ? Optional.of(RevisionJson.reply(200, Confirmation.preview(effects)))
+                    : Confirmation.refusal(request, effects);
+            if (unsaved.isPresent()) {
+                return unsaved.get();
+            }
+            changes.remove(name);
             log.info("{} has removed the application {}", request.caller().name(), name);
-            return Reply.text(200, "removed");
+            ObjectNode answer = json.createObjectNode().put("message", "removed");
+            Confirmation.write(effects, answer);
+            return RevisionJson.reply(200, answer);
         } catch (ApplicationChanges.RefusedException e) {
             return Reply.text(409, String.valueOf(e.getMessage()));
         }

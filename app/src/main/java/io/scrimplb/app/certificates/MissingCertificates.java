@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,14 +24,14 @@ public final class MissingCertificates {
     private static final Logger log = LoggerFactory.getLogger(MissingCertificates.class);
 
     private final CertificateRegistry certificates;
-    private final boolean automatic;
+    private final BooleanSupplier automatic;
     private final Clock clock;
     private Set<String> hosts = Set.of();
     /** Hosts without a certificate, and since when. */
     private Map<String, Instant> gaps = Map.of();
 
     /** @param automatic whether certificates are ordered automatically */
-    public MissingCertificates(CertificateRegistry certificates, boolean automatic, Clock clock) {
+    public MissingCertificates(CertificateRegistry certificates, BooleanSupplier automatic, Clock clock) {
         this.certificates = certificates;
         this.automatic = automatic;
         this.clock = clock;
@@ -60,7 +61,7 @@ public final class MissingCertificates {
     }
 
     private void update() {
-        Set<String> covered = automatic ? Set.of() : certificates.hostsOfValid(CertificateSource.FILE);
+        Set<String> covered = automatic.getAsBoolean() ? Set.of() : certificates.hostsOfValid(CertificateSource.FILE);
         Map<String, Instant> next = new TreeMap<>();
         if (!covered.isEmpty()) {
             for (String host : hosts) {

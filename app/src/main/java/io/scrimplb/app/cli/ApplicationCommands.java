@@ -14,6 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
@@ -25,6 +26,7 @@ record ApplicationCommands(CommandContext context) {
     private static final int NOT_FOUND = 404;
     private static final int CONFLICT = 409;
     private static final int INVALID = 422;
+    private static final String YES = "Does not ask about what the change takes away";
 
     CommandSpec add() {
         CommandSpec spec = CommandSpecs.create(
@@ -36,7 +38,9 @@ record ApplicationCommands(CommandContext context) {
                 "           scrimp add site=/var/www/site,example.com",
                 "",
                 "It asks the load balancer of this machine, or else the backend. Exit code 0",
-                "means that the application is served, 1 that it was not added.");
+                "means that the application is served, 1 that it was not added. If it would take",
+                "a domain, path or port from another application, or replace one, it asks first.");
+        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec written = argument(spec, ConfigFlags.APPLICATION, ConfigFlags.TARGET);
         return CommandSpecs.runs(spec, () -> {
@@ -47,17 +51,55 @@ record ApplicationCommands(CommandContext context) {
                     .objectNode()
                     .put("application", flag.text())
                     .toString();
-            AdminClient.Reply reply = send(process, "POST", LocalApplicationResources.PATH, body);
+            String refused = flag.name() + " is not added: ";
+            AdminClient.Reply reply = change(
+                    process, new Change("POST", LocalApplicationResources.PATH, body, refused), yes.getAsBoolean());
             if (!reply.ok()) {
-                throw failure(process, reply, flag.name() + " is not added: ");
+                throw failure(process, reply, refused);
             }
             JsonNode answer = reply.json();
             List<String> urls = new ArrayList<>();
             answer.path("urls").forEach(url -> urls.add(url.asText()));
             context.out().println(flag.name() + " is served at " + String.join(", ", urls));
-            answer.path("notes").forEach(note -> context.out().println("note: " + note.asText()));
+            printNotes(answer.path("takes-away"));
+            printNotes(answer.path("notes"));
             return ExitCode.OK;
         });
+    }
+
+    /** @param refused the beginning of the message if it is not made */
+    private record Change(String method, String path, String body, String refused) {}
+
+    /** Makes a change. Unless it is confirmed, tries it first, and asks if it takes something from another application. */
+    private AdminClient.Reply change(AdminClient process, Change change, boolean confirmed) throws IOException {
+        if (confirmed) {
+            return send(process, change.method(), change.path() + "?confirm=true", change.body());
+        }
+        AdminClient.Reply tried = send(process, change.method(), change.path() + "?dry-run=true", change.body());
+        if (!tried.ok()) {
+            return tried;
+        }
+        JsonNode preview = tried.json();
+        List<String> losses = new ArrayList<>();
+        if (preview.has("replaces")) {
+            losses.add("it replaces " + preview.path("replaces").asText());
+        } else if (!preview.path("needs-confirmation").asBoolean()) {
+            return send(process, change.method(), change.path(), change.body());
+        }
+        preview.path("takes-away").forEach(line -> losses.add(line.asText()));
+        if (!context.interactive().getAsBoolean()) {
+            throw new CommandFailure(
+                    ExitCode.FAILURE, change.refused() + String.join("; ", losses) + "; add --yes if you want that");
+        }
+        losses.forEach(context.err()::println);
+        if (!context.confirms("Go on?")) {
+            throw new CommandFailure(ExitCode.FAILURE, change.refused() + "nothing was changed");
+        }
+        return change(process, change, true);
+    }
+
+    private void printNotes(JsonNode lines) {
+        lines.forEach(line -> context.out().println("note: " + line.asText()));
     }
 
     private static ApplicationFlag parse(String text) {
@@ -77,27 +119,34 @@ record ApplicationCommands(CommandContext context) {
                 "",
                 "Example:  scrimp remove wiki",
                 "",
-                "Running requests finish. Its paths then belong to the application at /.");
+                "Running requests finish. Its paths then belong to the application at /. If that",
+                "lacks a password or another protection that this one has, it asks first.");
+        BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
         return CommandSpecs.runs(spec, () -> {
             String name = QuotedText.line(named.getValue());
             String target = LocalApplicationResources.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
-            boolean removed = false;
+            List<JsonNode> removed = new ArrayList<>();
+            String refused = name + " is not removed: ";
             for (AdminClient process : search(flags).all()) {
-                AdminClient.Reply reply = send(process, "DELETE", target, "");
+                AdminClient.Reply reply =
+                        change(process, new Change("DELETE", target, "", refused), yes.getAsBoolean());
                 if (!reply.ok() && reply.status() != NOT_FOUND) {
-                    throw failure(process, reply, name + " is not removed: ");
+                    throw failure(process, reply, refused);
                 }
-                removed |= reply.ok();
+                if (reply.ok()) {
+                    removed.add(reply.json());
+                }
             }
-            if (!removed) {
+            if (removed.isEmpty()) {
                 throw new CommandFailure(
                         ExitCode.FAILURE,
                         "this machine has no application " + name
                                 + "; scrimp status shows which machine or static backend offers it");
             }
             context.out().println("removed " + name);
+            removed.forEach(answer -> printNotes(answer.path("takes-away")));
             return ExitCode.OK;
         });
     }

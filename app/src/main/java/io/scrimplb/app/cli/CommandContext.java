@@ -4,7 +4,11 @@ import io.scrimplb.app.config.ConfigException;
 import io.scrimplb.app.config.ConfigLoader;
 import io.scrimplb.app.config.LoadRequest;
 import io.scrimplb.app.config.LoadedConfig;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import org.slf4j.LoggerFactory;
@@ -21,6 +25,14 @@ record CommandContext(
         if (interactive.getAsBoolean()) {
             err.println(text);
         }
+    }
+
+    /** Asks the person at the terminal. Only y and yes agree. */
+    boolean confirms(String question) throws IOException {
+        err.print(question + " [y/N] ");
+        err.flush();
+        String answer = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8)).readLine();
+        return answer != null && answer.strip().matches("(?i)y(es)?");
     }
 
     /** The configuration, as far as a command needs it to find a running process. */

@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.TokenFlags;
-import io.scrimplb.app.store.credentials.IssuedCredential;
 import io.scrimplb.membership.Role;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -80,9 +79,7 @@ final class InviteCommand implements Callable<Integer> {
         Optional.ofNullable(name.<String>getValue()).ifPresent(text -> request.put("name", text));
         JsonNode made = ProcessApi.of(context.locate(flags), Role.LOAD_BALANCER).post("/api/v1/invitations", request);
         Role role = TokenFlags.memberRole(request.path("role").asText("backend"));
-        context.out()
-                .println("scrimp " + IssuedCredential.label(role) + " --join "
-                        + made.path("invitation").asText());
+        context.out().println(made.path("command").asText());
         if (made.path("provisional").asBoolean()) {
             context.err().println("Warning: " + made.path("message").asText());
         }

@@ -51,7 +51,7 @@ record MemberCommands(CommandContext context) {
     CommandSpec tokenList() {
         CommandSpec spec = CommandSpecs.create(
                 "list",
-                "Lists the tokens, and the invitations that can still be used.",
+                "Lists the tokens and sessions, and the invitations that can still be used.",
                 "",
                 "Example:  scrimp token list");
         return listing(spec, TOKENS, answer -> {
@@ -87,7 +87,7 @@ record MemberCommands(CommandContext context) {
     CommandSpec revoke() {
         CommandSpec spec = CommandSpecs.create(
                 "revoke",
-                "Ends the access of a machine, a token or an invitation.",
+                "Ends the access of a machine, a token, a session or an invitation.",
                 "",
                 "Example:  scrimp revoke web1",
                 "",

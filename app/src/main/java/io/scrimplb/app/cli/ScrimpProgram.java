@@ -23,7 +23,7 @@ final class ScrimpProgram {
     private static final List<String> GROUPS = List.of(
             "Run: lb backend demo",
             "Applications: add remove deploy promote rollback drain reload",
-            "Look: status logs top explain doctor",
+            "Look: status console logs top explain doctor",
             "Machines: invite members revoke backup restore");
 
     private final CommandContext context;
@@ -156,6 +156,7 @@ final class ScrimpProgram {
         commands.put("hash-password", () -> new HashPasswordCommand(context).spec());
         commands.put("explain", () -> new ExplainCommand(context).spec());
         commands.put("status", () -> new StatusCommand(context).spec());
+        commands.put("console", () -> new ConsoleCommand(context).spec());
         commands.put("top", () -> new TopCommand(context).spec());
         commands.put("deploy", () -> new DeployCommand(context).spec());
         commands.put("drain", () -> new DrainCommand(context).spec());

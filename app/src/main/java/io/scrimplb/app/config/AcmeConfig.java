@@ -9,6 +9,7 @@ import java.util.Optional;
 /**
  * Certificates from an ACME authority.
  *
+ * @param email empty while no certificates are ordered
  * @param directory URL of the authority's directory; empty for Let's Encrypt
  * @param agreeToTerms whether the user agrees to the terms of the authority
  * @param authorityRoots PEM file with the root certificates that the TLS certificate of the authority is checked with;
@@ -28,6 +29,11 @@ public record AcmeConfig(
         Challenge challenge,
         boolean check,
         int httpPort) {
+    /** The same for somebody who agrees to the terms. */
+    AcmeConfig orderedBy(String address) {
+        return new AcmeConfig(address, directory, true, authorityRoots, dns, dnsHook, challenge, check, httpPort);
+    }
+
     /**
      * Where the records of DNS-01 are created.
      *

@@ -11,12 +11,14 @@ import io.scrimplb.app.config.schema.Values;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** The keys of {@code acme}. */
 final class AcmeSchema {
     static final Key<String> EMAIL = Key.of(
-                    "email", ScalarTypes.TEXT, "E-mail address at which the certificate authority can reach you.")
-            .mandatory();
+            "email",
+            ScalarTypes.TEXT,
+            "E-mail address at which the certificate authority can reach you. Without it and agree-to-terms, no certificates are ordered until the document defaults/acme has both.");
     static final Key<Boolean> TERMS = Key.of(
                     "agree-to-terms",
                     ScalarTypes.BOOLEAN,
@@ -69,11 +71,31 @@ final class AcmeSchema {
     static final ObjectType ACME =
             ObjectType.optional(EMAIL, TERMS, DIRECTORY, CA, DNS, DNS_HOOK, CHALLENGE, CHECK, HTTP_PORT);
 
+    /** The document {@code defaults/acme}. */
+    static final ObjectType ACCOUNT = ObjectType.optional(EMAIL, TERMS);
+
+    /** Of a file without {@code acme}. */
+    static final AcmeConfig OFF = new AcmeConfig(
+            "",
+            Optional.empty(),
+            false,
+            Optional.empty(),
+            Optional.empty(),
+            Optional.empty(),
+            AcmeConfig.Challenge.AUTO,
+            true,
+            80);
+
     private AcmeSchema() {}
+
+    /** Whether the keys ask for certificates. Otherwise they only say how these would be ordered. */
+    static boolean isOn(Values acme) {
+        return acme.has(EMAIL) || acme.has(TERMS);
+    }
 
     static AcmeConfig toConfig(Values values) {
         return new AcmeConfig(
-                values.need(EMAIL),
+                values.find(EMAIL).orElse(""),
                 values.find(DIRECTORY),
                 values.need(TERMS),
                 values.find(CA),

@@ -37,7 +37,7 @@ final class AuthSchema {
     });
 
     /** No message shows the text, which may be a password. */
-    private static final ScalarType<String> HASH = new ScalarType<>("bcrypt hash", text -> {
+    static final ScalarType<String> HASH = new ScalarType<>("bcrypt hash", text -> {
         if (!text.matches("\\$2[aby]\\$[0-9]{2}\\$[./A-Za-z0-9]{53}")) {
             throw new BadValueException(
                     text.startsWith("$$")
@@ -55,7 +55,7 @@ final class AuthSchema {
         return text;
     });
 
-    private static final ScalarType<String> EMAIL = new ScalarType<>("address or @domain", text -> {
+    static final ScalarType<String> EMAIL = new ScalarType<>("address or @domain", text -> {
         if (text.equals(AuthSpec.EVERYBODY) || text.matches("[^@\\s*]{0,64}@[^@\\s*]{1,255}")) {
             return text.toLowerCase(Locale.ROOT);
         }

@@ -108,6 +108,11 @@ public record AuthSpec(Map<String, String> users, String login, List<String> ema
         return domains.stream().anyMatch(domain -> Claims.covers(domain, host));
     }
 
+    /** Whether an entry of {@code emails} stands for an address in lower case. */
+    public static boolean coversEmail(String entry, String email) {
+        return entry.equals(EVERYBODY) || (entry.startsWith("@") ? email.endsWith(entry) : email.equals(entry));
+    }
+
     public AuthSpec in(Scope known) {
         return new AuthSpec(users, login, emails, groups, known);
     }

@@ -329,6 +329,10 @@ final class ConfigChecks {
                     "is empty, so no application could be reached; remove the key to allow 80, 443 and 8000-8999");
         }
         values.find(LoginSchema.LOGINS).ifPresent(logins -> LoginSchema.check(logins, problems));
+        values.find(ConsoleSchema.CONSOLE)
+                .filter(console -> problems.isEmpty())
+                .ifPresent(console ->
+                        ConsoleSchema.check(console, LoginSchema.toConfig(values.need(LoginSchema.LOGINS)), problems));
         checkSettings(values, SettingsSchema.FILTERS);
         values.find(LoadBalancerSchema.STATIC_BACKENDS).ifPresent(this::checkStaticBackends);
     }

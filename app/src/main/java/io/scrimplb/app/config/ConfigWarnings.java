@@ -72,7 +72,11 @@ final class ConfigWarnings {
     }
 
     private void checkUnused(Values loadBalancer) {
-        if (!LoadBalancerSchema.hasCertificates(loadBalancer)) {
+        if (loadBalancer.is(LoadBalancerSchema.ACME, acme -> !AcmeSchema.isOn(acme))) {
+            warnings.add(
+                    loadBalancer.path(LoadBalancerSchema.ACME)
+                            + " has no email and agree-to-terms, so certificates are ordered only if HTTPS is turned on in the console");
+        } else if (!LoadBalancerSchema.hasCertificates(loadBalancer)) {
             unused(loadBalancer, LoadBalancerSchema.HTTPS_REDIRECT_PORT, "without certificates, nothing uses https");
         }
         checkBalance(loadBalancer, SettingsSchema.DEFAULTS);

@@ -47,7 +47,8 @@ public record LoadBalancerConfig(
         StoreConfig store,
         Optional<ParentsConfig> parents,
         Optional<OrchestratorConfig> orchestrator,
-        List<LoginConfig> logins) {
+        List<LoginConfig> logins,
+        Optional<ConsoleConfig> console) {
     public LoadBalancerConfig {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);

@@ -266,6 +266,7 @@ final class LoadBalancerSchema {
                 AutoBanSchema.AUTO_BAN,
                 STATIC_BACKENDS,
                 LoginSchema.LOGINS,
+                ConsoleSchema.CONSOLE,
                 LIMITS,
                 TIMEOUTS,
                 ACCESS_LOG,
@@ -285,7 +286,9 @@ final class LoadBalancerSchema {
 
     /** Whether there are certificates or they are ordered. */
     static boolean hasCertificates(Values values) {
-        return values.has(TLS_CHAIN) || values.has(ACME) || values.is(CERTIFICATES, list -> !list.isEmpty());
+        return values.has(TLS_CHAIN)
+                || values.is(ACME, AcmeSchema::isOn)
+                || values.is(CERTIFICATES, list -> !list.isEmpty());
     }
 
     /** The networks of {@code trusted-proxies}, with those of its presets. */
@@ -312,6 +315,7 @@ final class LoadBalancerSchema {
         Values limits = values.need(LIMITS);
         Values timeouts = values.need(TIMEOUTS);
         Values accessLog = values.need(ACCESS_LOG);
+        List<LoginConfig> logins = LoginSchema.toConfig(values.need(LoginSchema.LOGINS));
         return new LoadBalancerConfig(
                 values.need(PUSH_PERIOD),
                 values.need(PUSH_JITTER),
@@ -353,7 +357,8 @@ final class LoadBalancerSchema {
                 StoreSchema.toConfig(values.need(StoreSchema.STORE)),
                 values.find(PARENTS).map(parents -> ParentsSchema.toConfig(parents, root)),
                 values.find(OrchestratorSchema.ORCHESTRATOR).map(OrchestratorSchema::toConfig),
-                LoginSchema.toConfig(values.need(LoginSchema.LOGINS)));
+                logins,
+                values.find(ConsoleSchema.CONSOLE).map(console -> ConsoleSchema.toConfig(console, logins)));
     }
 
     private static TlsConfig tls(Values values) {
@@ -365,7 +370,7 @@ final class LoadBalancerSchema {
                 .forEach(each -> certificates.add(new TlsConfig.Certificate(each.need(CHAIN), each.need(KEY))));
         return new TlsConfig(
                 certificates,
-                values.find(ACME).map(AcmeSchema::toConfig),
+                values.find(ACME).map(AcmeSchema::toConfig).orElse(AcmeSchema.OFF),
                 values.find(STATE_DIR),
                 values.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),
                 values.need(PLAIN_PORTS),

@@ -2,6 +2,7 @@ package io.scrimplb.app.config;
 
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -17,13 +18,16 @@ import java.util.stream.Collectors;
  * @param applications by name
  * @param members states of members, by name. The name of a member is that of its machine, so it stays the same after a restart
  * @param staticBackends they replace those of the file with the same names
+ * @param acmeEmail the address of somebody who has turned on automatic certificates
  */
 public record SharedConfig(
         SettingsDocument defaults,
         Map<String, ApplicationOverride> applications,
         Map<String, AdminState> members,
-        List<StaticBackendConfig> staticBackends) {
-    public static final SharedConfig EMPTY = new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of());
+        List<StaticBackendConfig> staticBackends,
+        Optional<String> acmeEmail) {
+    public static final SharedConfig EMPTY =
+            new SharedConfig(SettingsDocument.NONE, Map.of(), Map.of(), List.of(), Optional.empty());
 
     public SharedConfig {
         applications = Map.copyOf(applications);
@@ -72,6 +76,14 @@ public record SharedConfig(
         Map<String, ApplicationOwner> owners = new HashMap<>();
         applications.forEach((name, application) -> application.owner().ifPresent(owner -> owners.put(name, owner)));
         return owners;
+    }
+
+    /** The applications whose {@code health} an operator has set, as their members call them. */
+    public Set<String> withHealthCheck() {
+        return applications.entrySet().stream()
+                .filter(one -> one.getValue().settings().written().entries().containsKey(SettingsSchema.HEALTH.name()))
+                .map(one -> UpstreamSpec.localName(one.getKey()))
+                .collect(Collectors.toSet());
     }
 
     /** The names of the applications that are closed for maintenance. */

@@ -33,14 +33,16 @@ import java.util.Optional;
  * it applies. Not thread-safe.
  */
 public final class SharedConfigReader {
-    /** The only document of its kind. */
+    // The only documents of the kind defaults.
     private static final String ALL_APPLICATIONS = DocumentSchema.APPLICATIONS;
+    private static final String ACME = "acme";
 
     private final List<ConfigProblem> problems = new ArrayList<>();
     private final Map<String, ApplicationOverride> applications = new HashMap<>();
     private final Map<String, AdminState> members = new HashMap<>();
     private final List<StaticBackendConfig> staticBackends = new ArrayList<>();
     private SettingsDocument defaults = SettingsDocument.NONE;
+    private Optional<String> acmeEmail = Optional.empty();
 
     /**
      * The content of all documents.
@@ -91,7 +93,8 @@ public final class SharedConfigReader {
             });
         });
         return new Result(
-                new SharedConfig(reader.defaults, reader.applications, reader.members, reader.staticBackends),
+                new SharedConfig(
+                        reader.defaults, reader.applications, reader.members, reader.staticBackends, reader.acmeEmail),
                 reader.problems,
                 documents);
     }
@@ -99,7 +102,8 @@ public final class SharedConfigReader {
     private void document(String kind, String name, String text) {
         ValueOrigin origin = new ValueOrigin.Document(kind + "/" + name);
         ProblemList found = new ProblemList();
-        ObjectType type = DocumentSchema.KINDS.get(kind);
+        boolean acme = kind.equals(DocumentSchema.DEFAULTS) && name.equals(ACME);
+        ObjectType type = acme ? AcmeSchema.ACCOUNT : DocumentSchema.KINDS.get(kind);
         if (type == null) {
             String hint = Suggestion.hint(kind, DocumentSchema.KINDS.keySet());
             found.add(
@@ -109,8 +113,9 @@ public final class SharedConfigReader {
                             + (hint.isEmpty()
                                     ? "; use one of " + String.join(", ", DocumentSchema.KINDS.keySet())
                                     : hint));
-        } else if (kind.equals(DocumentSchema.DEFAULTS) && !name.equals(ALL_APPLICATIONS)) {
-            found.add(origin, "", "unknown document; use " + DocumentSchema.DEFAULTS + "/" + ALL_APPLICATIONS);
+        } else if (kind.equals(DocumentSchema.DEFAULTS) && !name.equals(ALL_APPLICATIONS) && !acme) {
+            found.add(
+                    origin, "", "unknown document; use " + kind + "/" + ALL_APPLICATIONS + " or " + kind + "/" + ACME);
         } else {
             new DocumentParser(kind + "/" + name, found)
                     .parse(text, false)
@@ -136,8 +141,13 @@ public final class SharedConfigReader {
             }
             case DocumentSchema.MEMBERS -> members.put(name, state(values));
             case DocumentSchema.DEFAULTS -> {
-                checks.checkSettings(values, SettingsSchema.FILTERS);
-                defaults = settings(values, SettingsSchema.DEFAULTS, !found.isEmpty());
+                if (name.equals(ACME)) {
+                    new TlsChecks(found).checkAccount(values);
+                    acmeEmail = values.find(AcmeSchema.EMAIL).filter(valid -> found.isEmpty());
+                } else {
+                    checks.checkSettings(values, SettingsSchema.FILTERS);
+                    defaults = settings(values, SettingsSchema.DEFAULTS, !found.isEmpty());
+                }
             }
             default -> {
                 checks.checkStaticBackends(List.of(values));

@@ -59,7 +59,11 @@ final class TlsChecks {
         }
     }
 
-    private void checkAcme(Values acme) {
+    /** Checks {@code email} and {@code agree-to-terms}. */
+    void checkAccount(Values acme) {
+        if (!acme.has(AcmeSchema.EMAIL)) {
+            problems.add(acme.origin(), acme.path(AcmeSchema.EMAIL), "is required");
+        }
         if (acme.is(AcmeSchema.TERMS, agreed -> !agreed)) {
             problems.add(
                     acme,
@@ -70,6 +74,12 @@ final class TlsChecks {
                 .filter(email -> !email.matches("[^\\s@,?]+@[^\\s@,?]+"))
                 .ifPresent(email -> problems.add(
                         acme, AcmeSchema.EMAIL, QuotedText.quote(email) + " is not a valid e-mail address"));
+    }
+
+    private void checkAcme(Values acme) {
+        if (AcmeSchema.isOn(acme)) {
+            checkAccount(acme);
+        }
         acme.find(AcmeSchema.DNS).ifPresent(dns -> DnsProviderSchema.check(dns, AcmeSchema.DNS_PROVIDER, problems));
         if (acme.has(AcmeSchema.DNS) && acme.has(AcmeSchema.DNS_HOOK)) {
             problems.add(acme, AcmeSchema.DNS_HOOK, "cannot be used together with dns; remove one of the two");

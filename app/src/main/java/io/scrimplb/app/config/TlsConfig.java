@@ -9,7 +9,7 @@ import java.util.Optional;
  * TLS towards clients.
  *
  * @param certificates certificates in files; the first one is the default
- * @param acme certificates that are ordered automatically
+ * @param ordering how certificates are ordered, if they are
  * @param stateDirectory where ordered certificates are stored; empty for the default
  * @param redirect port that redirects to https
  * @param plainPorts listen ports with plain HTTP even if there are certificates
@@ -17,7 +17,7 @@ import java.util.Optional;
  */
 public record TlsConfig(
         List<Certificate> certificates,
-        Optional<AcmeConfig> acme,
+        AcmeConfig ordering,
         Optional<Path> stateDirectory,
         Redirect redirect,
         List<Integer> plainPorts,
@@ -29,12 +29,25 @@ public record TlsConfig(
 
     /** Whether there are certificates or they are ordered. Listeners then use TLS. */
     public boolean on() {
-        return !certificates.isEmpty() || acme.isPresent();
+        return !certificates.isEmpty() || acme().isPresent();
+    }
+
+    /** Empty unless certificates are ordered automatically. */
+    public Optional<AcmeConfig> acme() {
+        return Optional.of(ordering).filter(AcmeConfig::agreeToTerms);
+    }
+
+    /** A copy that orders certificates if the document {@code defaults/acme} says so. */
+    public TlsConfig with(SharedConfig shared) {
+        return shared.acmeEmail()
+                .map(email -> new TlsConfig(
+                        certificates, ordering.orderedBy(email), stateDirectory, redirect, plainPorts, http2))
+                .orElse(this);
     }
 
     /** A copy with the ACME settings and the state directory of another configuration. */
     public TlsConfig withAcmeOf(TlsConfig other) {
-        return new TlsConfig(certificates, other.acme, other.stateDirectory, redirect, plainPorts, http2);
+        return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2);
     }
 
     /** Directory for everything that has to survive a restart. */

@@ -3,11 +3,13 @@ package io.scrimplb.app.edge;
 import io.scrimplb.app.config.AuthGuardSpec;
 import io.scrimplb.app.edge.auth.AuthContext;
 import io.scrimplb.app.edge.auth.AuthFilters;
+import io.scrimplb.app.edge.auth.Passwords;
 import io.scrimplb.app.feature.Feature;
 import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -38,6 +40,14 @@ public final class AuthFeature implements Feature {
         }
         AuthFilters loaded = filters;
         return loaded == null ? spec : loaded.bind(spec);
+    }
+
+    /** Empty after the close. */
+    public synchronized Optional<Passwords> passwords() {
+        if (filters == null && !closed) {
+            filters = new AuthFilters(context.get());
+        }
+        return Optional.ofNullable(filters).map(AuthFilters::passwords);
     }
 
     private static boolean isGuarded(UpstreamSpec upstream) {

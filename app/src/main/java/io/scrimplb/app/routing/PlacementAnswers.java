@@ -1,7 +1,7 @@
 package io.scrimplb.app.routing;
 
 import io.scrimplb.app.routing.control.ControlLoop;
-import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
@@ -27,14 +27,14 @@ public final class PlacementAnswers implements MembershipEvents {
 
     /** Stays silent while the proxy is behind the registry, or too many ask. The member asks again. */
     @Override
-    public void inquired(Member member, long number, Application application) {
+    public void inquired(Member member, Inquiry inquiry) {
         if ((member.role() == Role.BACKEND && waiting.size() >= MAX_WAITING) || !waiting.add(member.id())) {
             return;
         }
         var unused = control.change(registry -> {
             waiting.remove(member.id());
             if (registry.spec().equals(control.spec())) {
-                registry.placement(member, number, application, this::isOpen)
+                registry.placement(member, inquiry, this::isOpen)
                         .ifPresent(placement -> answers.accept(member.id(), placement));
             }
             return false;

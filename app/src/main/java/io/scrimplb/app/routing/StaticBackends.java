@@ -40,6 +40,9 @@ public final class StaticBackends implements AutoCloseable {
     /** How long a start or a reload waits for name servers. Later answers are used when they come. */
     private static final long WAIT_SECONDS = 5;
 
+    /** RFC 5737. */
+    private static final HostPort EXAMPLE = new HostPort("192.0.2.1", 80);
+
     /** Looks up the addresses of a name, the preferred one first. */
     public interface Lookup {
         InetAddress[] all(String name) throws UnknownHostException;
@@ -174,8 +177,24 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     private synchronized List<StaticApplication> applications() {
+        return applications(configured);
+    }
+
+    /** The applications that other configurations would give. Changes nothing, and asks no name server: a new name gets an address for examples. */
+    public synchronized List<StaticApplication> preview(List<StaticBackendConfig> backends) {
+        return applications(backends.stream()
+                .map(one -> one.local().isPresent()
+                                || one.addresses().stream()
+                                        .anyMatch(address ->
+                                                resolved(address).get(0).isUnresolved())
+                        ? one.at(EXAMPLE)
+                        : one)
+                .toList());
+    }
+
+    private List<StaticApplication> applications(List<StaticBackendConfig> backends) {
         List<StaticApplication> applications = new ArrayList<>();
-        for (StaticBackendConfig backend : configured) {
+        for (StaticBackendConfig backend : backends) {
             // A set, because two names may have the same address.
             Set<InetSocketAddress> addresses = new LinkedHashSet<>();
             for (HostPort address : backend.addresses()) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.store;
 
+import io.scrimplb.app.config.Effects;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,12 +28,8 @@ public interface ConfigurationRules {
         return problems;
     }
 
-    /**
-     * What would happen if a configuration were replaced, such as {@code blog has no endpoint left}.
-     *
-     * @return a short list of lines; empty if there is nothing to say
-     */
-    default List<String> effects(Configuration current, Configuration candidate) {
-        return List.of();
+    /** What would happen if a configuration were replaced, such as {@code blog has no endpoint left}. The store never calls it; it may block. */
+    default Effects effects(Configuration current, Configuration candidate) throws StoreException {
+        return Effects.NONE;
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.app.feature.admin.Access;
 import io.scrimplb.app.feature.admin.AdminRequest;
@@ -50,8 +51,8 @@ final class ConfigResourcesTest {
         }
 
         @Override
-        public List<String> effects(Configuration current, Configuration candidate) {
-            return List.of("blog has no endpoint left");
+        public Effects effects(Configuration current, Configuration candidate) {
+            return new Effects(List.of("blog has no endpoint left"), List.of(), false);
         }
     };
 

@@ -14,7 +14,7 @@ class MissingCertificatesTest {
 
     @Test
     void aHostWithoutACertificateIsAProblemUntilThereIsOne() {
-        MissingCertificates gaps = new MissingCertificates(board, false, Clock.systemUTC());
+        MissingCertificates gaps = new MissingCertificates(board, () -> false, Clock.systemUTC());
         file("www.example.com", "*.shop.example.com");
         gaps.hosts(Set.of("www.example.com", "a.shop.example.com", "blog.example.com"));
 
@@ -30,11 +30,11 @@ class MissingCertificatesTest {
 
     @Test
     void withoutFilesOrWithAutomaticCertificatesNothingIsMissing() {
-        MissingCertificates manual = new MissingCertificates(board, false, Clock.systemUTC());
+        MissingCertificates manual = new MissingCertificates(board, () -> false, Clock.systemUTC());
         manual.hosts(Set.of("blog.example.com"));
         assertThat(manual.problems()).isEmpty();
 
-        MissingCertificates automatic = new MissingCertificates(board, true, Clock.systemUTC());
+        MissingCertificates automatic = new MissingCertificates(board, () -> true, Clock.systemUTC());
         file("www.example.com");
         automatic.hosts(Set.of("blog.example.com"));
         assertThat(automatic.problems()).isEmpty();

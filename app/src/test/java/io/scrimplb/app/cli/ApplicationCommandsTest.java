@@ -107,8 +107,12 @@ class ApplicationCommandsTest {
 
     @Test
     void anAddedApplicationIsServedAtOnceAndAfterARestartUntilItIsRemoved() throws Exception {
+        String url = "http://a.test:" + port + "/wiki";
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki"))
-                .isEqualTo("0 wiki is served at http://a.test:" + port + "/wiki");
+                .isEqualTo("1 scrimp: wiki is not added: site loses " + url + " to wiki; add --yes if you want that");
+        assertThat(get("/wiki")).isEqualTo("site");
+        assertThat(scrimp("add", "--yes", "wiki=" + wiki + ",a.test/wiki"))
+                .isEqualTo("0 wiki is served at " + url + "\nnote: site loses " + url + " to wiki");
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
 
@@ -116,13 +120,56 @@ class ApplicationCommandsTest {
         startBalancer();
         assertThat(get("/wiki")).isEqualTo("wiki");
 
-        assertThat(scrimp("remove", "wiki")).isEqualTo("0 removed wiki");
+        assertThat(scrimp("remove", "wiki")).isEqualTo("0 removed wiki\nnote: wiki loses " + url + " to site");
         await().atMost(PATIENCE).until(() -> get("/wiki").equals("site"));
         // The status changes after the routes.
         await().atMost(PATIENCE)
                 .until(() -> balancer.status().registry().applications().size() == 1);
         assertThat(balancer.status().registry().members()).hasSize(1);
         assertThat(scrimp("remove", "wiki")).startsWith("1 ").contains("has no application wiki");
+    }
+
+    @Test
+    void anApplicationIsReplacedOnlyOnPurposeAndAProtectedPathIsNotOpenedUnasked() throws Exception {
+        assertThat(scrimp("add", "wiki=" + wiki + ",b.test"))
+                .isEqualTo("0 wiki is served at http://b.test:" + port + "/");
+        assertThat(scrimp("add", "wiki=" + wiki + ",a.test/admin"))
+                .startsWith("1 ")
+                .contains(
+                        "it replaces wiki=" + wiki + ",b.test",
+                        "wiki is no longer served at http://b.test:",
+                        "site loses");
+        assertThat(scrimp("add", "--yes", "wiki=" + wiki + ",a.test/admin")).startsWith("0 ");
+        assertThat(get("/admin")).isEqualTo("wiki");
+
+        AdminClient admin = AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
+        assertThat(admin.get(LocalApplicationResources.PATH, PATIENCE).json().findValuesAsText("application"))
+                .containsExactly("wiki=" + wiki + ",a.test/admin");
+        assertThat(admin.patch(
+                                "/api/v1/config/applications/wiki",
+                                "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
+                                PATIENCE)
+                        .ok())
+                .isTrue();
+        await().atMost(PATIENCE).until(() -> !get("/admin").equals("wiki"));
+
+        assertThat(scrimp("remove", "wiki"))
+                .startsWith("1 ")
+                .contains("/admin to site, which lacks its allow list; add --yes");
+        assertThat(scrimp("remove", "--yes", "wiki")).startsWith("0 ");
+        await().atMost(PATIENCE).until(() -> get("/admin").equals("site"));
+    }
+
+    @Test
+    void theCommandConsolePrintsALinkToTheAdminAddressAndTheTunnelForIt() throws Exception {
+        int admin = balancer.adminAddress().orElseThrow().getPort();
+        assertThat(scrimp("console", "--role", "viewer"))
+                .startsWith("0 http://127.0.0.1:" + admin + "/#/login/")
+                .contains("ssh -L " + admin + ":127.0.0.1:" + admin + " ");
+        assertThat(scrimp("console", "--json")).contains("\"role\" : \"operator\"");
+        assertThat(scrimp("token", "list")).containsPattern("console +link +viewer");
+        assertThat(scrimp("console", "--role", "announcer")).startsWith("2 ");
     }
 
     @Test
@@ -189,7 +236,7 @@ class ApplicationCommandsTest {
     void aDirectoryIsServedAndAFileThatIsBrokenAtTheStartKeepsItsPathClosed() throws Exception {
         Path pages = Files.createDirectories(directory.resolve("www/pages"));
         Files.writeString(pages.resolve("index.html"), "page");
-        assertThat(scrimp("add", "pages=" + pages.getParent() + ",a.test/pages"))
+        assertThat(scrimp("add", "--yes", "pages=" + pages.getParent() + ",a.test/pages"))
                 .startsWith("0 ");
         assertThat(get("/pages/")).isEqualTo("page");
         Path admin = Files.writeString(
@@ -242,7 +289,10 @@ class ApplicationCommandsTest {
         assertThat(run(there, "add", "files=" + apps + ",b.test"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");
-        assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
+        assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki"))
+                .startsWith("1 ")
+                .contains("site loses");
+        assertThat(run(there, "add", "-y", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(directory.resolve("backend/backend/applications.json"))
                 .content()

@@ -136,7 +136,8 @@ class EverydayTasksIT {
     private void applicationsComeAndGo() throws Exception {
         run(tasks.next().get(0));
         served("https://wiki.example.com/", "wiki");
-        run(tasks.next().get(0));
+        // A person at a terminal answers the question instead.
+        run(tasks.next().get(0) + " --yes");
         served(BLOG + "api/x", "api");
         run(tasks.next().get(0).replace("/srv/site", directory.resolve("site").toString()));
         served("https://example.com/", "site");

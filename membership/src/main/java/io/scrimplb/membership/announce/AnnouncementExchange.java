@@ -2,11 +2,11 @@ package io.scrimplb.membership.announce;
 
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.MembershipEvents;
@@ -167,8 +167,8 @@ public final class AnnouncementExchange {
     }
 
     /** Asks a load balancer what it does with an application. */
-    public void inquire(String loadBalancerId, long number, Application application) {
-        view.member(loadBalancerId).ifPresent(to -> deliver(to, new WireMessage.Inquiry(number, application)));
+    public void inquire(String loadBalancerId, Inquiry inquiry) {
+        view.member(loadBalancerId).ifPresent(to -> deliver(to, new WireMessage.Ask(inquiry)));
     }
 
     /** Answers an inquiry. */
@@ -195,8 +195,8 @@ public final class AnnouncementExchange {
             events.received(sender, note.topic(), note.content());
         } else if (message instanceof WireMessage.Progress progress) {
             events.progressed(sender, progress.progress());
-        } else if (message instanceof WireMessage.Inquiry inquiry) {
-            events.inquired(sender, inquiry.number(), inquiry.application());
+        } else if (message instanceof WireMessage.Ask ask) {
+            events.inquired(sender, ask.inquiry());
         } else if (message instanceof WireMessage.Answer answer) {
             events.placed(answer.placement());
         }

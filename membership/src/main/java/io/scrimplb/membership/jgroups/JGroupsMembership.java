@@ -1,11 +1,11 @@
 package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -256,8 +256,8 @@ public final class JGroupsMembership implements Membership {
     }
 
     @Override
-    public void inquire(String loadBalancerId, long number, Application application) {
-        dispatcher.inquire(loadBalancerId, number, application);
+    public void inquire(String loadBalancerId, Inquiry inquiry) {
+        dispatcher.inquire(loadBalancerId, inquiry);
     }
 
     @Override

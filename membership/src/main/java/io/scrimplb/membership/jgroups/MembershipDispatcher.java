@@ -1,11 +1,11 @@
 package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.EventFanOut;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
@@ -163,8 +163,8 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
         run(() -> exchange.progress(backendId, progress));
     }
 
-    void inquire(String loadBalancerId, long number, Application application) {
-        run(() -> exchange.inquire(loadBalancerId, number, application));
+    void inquire(String loadBalancerId, Inquiry inquiry) {
+        run(() -> exchange.inquire(loadBalancerId, inquiry));
     }
 
     void answer(String memberId, Placement placement) {

@@ -84,8 +84,8 @@ public final class WireCodec {
         } else if (message instanceof WireMessage.Progress progress) {
             json.put("type", "progress");
             ConditionJson.write(progress.progress(), json);
-        } else if (message instanceof WireMessage.Inquiry inquiry) {
-            InquiryJson.write(inquiry, json.put("type", "inquiry"));
+        } else if (message instanceof WireMessage.Ask ask) {
+            InquiryJson.write(ask.inquiry(), json.put("type", "inquiry"));
         } else if (message instanceof WireMessage.Answer answer) {
             InquiryJson.write(answer.placement(), json.put("type", "answer"));
         }

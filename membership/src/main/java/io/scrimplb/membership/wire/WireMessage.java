@@ -1,10 +1,10 @@
 package io.scrimplb.membership.wire;
 
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
@@ -86,16 +86,17 @@ public sealed interface WireMessage {
     record Progress(DrainProgress progress) implements WireMessage {}
 
     /** A member asks a load balancer what it does with an application. */
-    record Inquiry(long number, Application application) implements WireMessage {}
+    record Ask(Inquiry inquiry) implements WireMessage {}
 
-    /** The answer to an {@link Inquiry}. Its lists have the limits of a {@link Report}. */
+    /** The answer to an {@link Ask}. Its lists have the limits of a {@link Report}. */
     record Answer(Placement placement) implements WireMessage {
         public Answer {
             placement = new Placement(
                     placement.number(),
                     placement.state(),
                     Report.of(placement.urls()).problems(),
-                    Report.of(placement.notes()).problems());
+                    Report.of(placement.notes()).problems(),
+                    Report.of(placement.takesAway()).problems());
         }
     }
 

@@ -8,6 +8,7 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipSpec;
@@ -64,12 +65,20 @@ class InquiryExchangeTest {
     @Test
     void aTokenMayAskOnlyAtALimitedRateAndMayNotAnswer() {
         AnnouncementExchange balancer = exchange(LB);
-        Placement served = new Placement(1, Placement.State.SERVED, List.of("http://blog.test/"), List.of());
+        Placement served = new Placement(
+                1,
+                Placement.State.SERVED,
+                List.of("http://blog.test/"),
+                List.of(),
+                List.of("old loses http://blog.test/ to blog"));
 
         balancer.received(from(WEB, TOKEN), codec.encode(new WireMessage.Answer(served)), 0);
         assertThat(events).isEmpty();
         for (int i = 0; i < 100; i++) {
-            balancer.received(from(WEB, TOKEN), codec.encode(new WireMessage.Inquiry(i, BLOG)), 0);
+            balancer.received(
+                    from(WEB, TOKEN),
+                    codec.encode(new WireMessage.Ask(new Inquiry(i, Inquiry.Question.ADDING, BLOG))),
+                    0);
         }
         assertThat(events).hasSize(BackendTable.BURST - 1).containsOnly(BLOG);
 
@@ -80,8 +89,8 @@ class InquiryExchangeTest {
     private AnnouncementExchange exchange(Member self) {
         MembershipEvents listener = new MembershipEvents() {
             @Override
-            public void inquired(Member member, long number, Application application) {
-                events.add(application);
+            public void inquired(Member member, Inquiry inquiry) {
+                events.add(inquiry.application());
             }
 
             @Override

@@ -56,10 +56,12 @@ final class AcmeClient {
     private static final int ATTRIBUTES_TAG = 0;
 
     private final AcmeSettings settings;
+    private volatile String email;
     private @Nullable Session session;
 
     AcmeClient(AcmeSettings settings) {
         this.settings = settings;
+        this.email = settings.email();
     }
 
     /**
@@ -68,7 +70,7 @@ final class AcmeClient {
      */
     AcmeAccount createAccount(KeyPair pair, Instant now) throws AcmeException, IOException {
         Login login = new AccountBuilder()
-                .addEmail(settings.email())
+                .addEmail(email)
                 .agreeToTermsOfService()
                 .useKeyPair(pair)
                 .createLogin(session());
@@ -230,5 +232,10 @@ final class AcmeClient {
             }
             return new Acme4jHttpClient(builder.build(), LONGEST);
         }
+    }
+
+    /** Sets the address for an account that is still to be made. */
+    void contact(String address) {
+        email = address;
     }
 }

@@ -54,6 +54,7 @@ public final class AcmeService implements Feature {
     private final Peers peers;
     private final Topic<SharingMessage> topic;
     private final AcmeState state;
+    private final AcmeClient client;
     private final CertificatePublisher publisher;
     private final CertificateSharing sharing;
     private final CertificateOrders orders;
@@ -87,8 +88,8 @@ public final class AcmeService implements Feature {
                 clock);
         this.publisher = new CertificatePublisher(registry, state, settings);
         this.sharing = new CertificateSharing(state, topic, this::ownAddresses, this::checkForOther);
-        OrderContext context =
-                new OrderContext(settings, new AcmeClient(settings), check, state, sharing, publisher, workers);
+        this.client = new AcmeClient(settings);
+        OrderContext context = new OrderContext(settings, client, check, state, sharing, publisher, workers);
         this.renewals = new EarlyRenewals(state, context);
         this.orders = new CertificateOrders(context, state, sharing, publisher, workers, new AcmeMetrics(meters));
     }
@@ -113,6 +114,11 @@ public final class AcmeService implements Feature {
     @Override
     public void start() {
         workers.events().every(Duration.ZERO, TICK, this::tick);
+    }
+
+    /** Replaces the e-mail address, which the authority may have refused. An account that exists keeps its address. */
+    public void contact(String email) {
+        client.contact(email);
     }
 
     /** This process takes the clients of another one, which had no other certificates than those on the disk. */

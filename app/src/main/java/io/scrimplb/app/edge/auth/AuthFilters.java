@@ -33,7 +33,7 @@ public final class AuthFilters implements AutoCloseable {
     private volatile Map<LoginConfig, Login> logins = Map.of();
     private Map<FilterSpec, FilterSpec> filters = Map.of();
 
-    /** Null until an application has users. */
+    /** Null until an application has users, or the console needs it. */
     private @Nullable PasswordChecks passwords;
 
     public AuthFilters(AuthContext context) {
@@ -111,13 +111,21 @@ public final class AuthFilters implements AutoCloseable {
             return AuthGuard.of((AuthGuardSpec) value, this::login);
         }
         if (rule.login().isEmpty()) {
-            if (passwords == null) {
-                passwords = new PasswordChecks(context, System::nanoTime, Bcrypt::matches);
-            }
-            return new PasswordFilter(rule, passwords);
+            return new PasswordFilter(rule, checks());
         }
         LoginConfig config = rule.scope().login().orElse(null);
         return config == null ? new Unusable() : new LoginFilter(rule, config, login(config));
+    }
+
+    private PasswordChecks checks() {
+        if (passwords == null) {
+            passwords = new PasswordChecks(context, System::nanoTime, Bcrypt::matches);
+        }
+        return passwords;
+    }
+
+    public Passwords passwords() {
+        return new Passwords(checks());
     }
 
     /** For a filter whose login is not known. */

@@ -22,6 +22,12 @@ final class BasicCredentials {
         this.password = password;
     }
 
+    /** Those of a form. */
+    static BasicCredentials of(String user, String password) {
+        byte[] bytes = password.getBytes(StandardCharsets.UTF_8);
+        return new BasicCredentials(user, Arrays.copyOf(bytes, Math.min(bytes.length, Bcrypt.MAX_PASSWORD_BYTES)));
+    }
+
     /** Returns null if the value has another scheme, or is not valid. */
     static @Nullable BasicCredentials parse(String value) {
         if (!value.regionMatches(true, 0, SCHEME, 0, SCHEME.length())) {

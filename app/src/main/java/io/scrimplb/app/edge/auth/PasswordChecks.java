@@ -3,6 +3,7 @@ package io.scrimplb.app.edge.auth;
 import io.scrimplb.app.certificates.JdkCrypto;
 import io.scrimplb.app.config.AuthSpec;
 import io.scrimplb.app.config.schema.ConfigNames;
+import io.scrimplb.app.edge.auth.Passwords.Verdict;
 import io.scrimplb.app.feature.metrics.AppMetrics;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.proxy.transport.ClientAddresses;
@@ -16,10 +17,13 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
@@ -48,14 +52,8 @@ final class PasswordChecks implements AutoCloseable {
 
     private static final int MAX_KNOWN_OF_TENANT = 1024;
 
-    enum Verdict {
-        RIGHT,
-        WRONG,
-        /** The client has too many attempts waiting. */
-        TOO_MANY,
-        /** All clients together have. */
-        BUSY
-    }
+    /** New hashes that may wait. Only operators ask for them. */
+    static final int MAX_NEW_HASHES = 8;
 
     /**
      * A keyed hash of everything that an attempt depends on. It includes the client, or anybody could try passwords against the remembered
@@ -116,6 +114,8 @@ final class PasswordChecks implements AutoCloseable {
     private final PasswordQueue<Attempt> queue = new PasswordQueue<>();
     private final Map<List<Object>, Attempt> undecided = new HashMap<>();
     private boolean planned;
+
+    private final AtomicInteger newHashes = new AtomicInteger();
 
     // Only for the worker.
     private long creditNanos = BURST_NANOS;
@@ -200,10 +200,36 @@ final class PasswordChecks implements AutoCloseable {
         return List.of(guess.tenant(), guess.fingerprint());
     }
 
+    /** Makes the hash of a new password, within the same share of the processor. Empty if too many wait. */
+    CompletableFuture<Optional<String>> hash(byte[] password) {
+        if (newHashes.incrementAndGet() > MAX_NEW_HASHES) {
+            newHashes.decrementAndGet();
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        CompletableFuture<Optional<String>> made = new CompletableFuture<>();
+        worker.execute(() -> {
+            earnCredit();
+            worker.after(Duration.ofNanos(-creditNanos * SHARE), () -> {
+                long start = earnCredit();
+                newHashes.decrementAndGet();
+                String hash = Bcrypt.hash(password);
+                creditNanos -= Math.min(nanoTime.getAsLong() - start, MAX_CHARGE_NANOS);
+                made.complete(Optional.of(hash));
+            });
+        });
+        return made;
+    }
+
+    /** Returns the present time. */
+    private long earnCredit() {
+        long now = nanoTime.getAsLong();
+        creditNanos = Math.min(BURST_NANOS, creditNanos + (now - creditedNanos) / SHARE);
+        creditedNanos = now;
+        return now;
+    }
+
     private void hashNext() {
-        long start = nanoTime.getAsLong();
-        creditNanos = Math.min(BURST_NANOS, creditNanos + (start - creditedNanos) / SHARE);
-        creditedNanos = start;
+        long start = earnCredit();
         Attempt attempt = take(start);
         if (attempt == null) {
             return;

@@ -56,16 +56,20 @@ final class PasswordFilter implements RequestFilter {
             return UNAUTHORIZED;
         }
         User user = users.get(sent.user());
-        InetAddress client = request.client();
-        PasswordChecks.Fingerprint fingerprint =
-                checks.fingerprint(client, user == null ? identity(sent.user(), "") : user.identity, sent.password());
-        if (user != null && checks.isKnown(rule.scope().tenant(), fingerprint)) {
+        PasswordChecks.Guess guess = guess(sent, request.client());
+        if (user != null && checks.isKnown(rule.scope().tenant(), guess.fingerprint())) {
             return pass(user, request);
         }
-        String hash = user == null ? standIn(sent.user()) : user.hash;
-        var guess = new PasswordChecks.Guess(rule, client, sent, hash, user != null, fingerprint);
         new Waiting(guess, user, request).begin();
         return null;
+    }
+
+    PasswordChecks.Guess guess(BasicCredentials sent, InetAddress client) {
+        User user = users.get(sent.user());
+        PasswordChecks.Fingerprint fingerprint =
+                checks.fingerprint(client, user == null ? identity(sent.user(), "") : user.identity, sent.password());
+        String hash = user == null ? standIn(sent.user()) : user.hash;
+        return new PasswordChecks.Guess(rule, client, sent, hash, user != null, fingerprint);
     }
 
     /** The same name always gets the same hash, and so the same cost. An attacker cannot tell which. */
@@ -87,7 +91,7 @@ final class PasswordFilter implements RequestFilter {
     }
 
     /** A request that waits for its verdict. */
-    private final class Waiting implements Consumer<PasswordChecks.Verdict> {
+    private final class Waiting implements Consumer<Passwords.Verdict> {
         private final PasswordChecks.Guess guess;
         private final @Nullable User user;
         private final SuspendedRequest suspended;
@@ -103,7 +107,7 @@ final class PasswordFilter implements RequestFilter {
         }
 
         @Override
-        public void accept(PasswordChecks.Verdict verdict) {
+        public void accept(Passwords.Verdict verdict) {
             suspended.resume(request -> switch (verdict) {
                 case RIGHT -> pass(Objects.requireNonNull(user), request);
                 case WRONG -> UNAUTHORIZED;

@@ -56,7 +56,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     /** Time for a client to read the answer to a request that it has not sent completely. */
     private static final Duration LINGER = Duration.ofSeconds(2);
     /** The answer is written in pieces, because each is copied out of the heap. */
-    private static final int PIECE_BYTES = 64 * 1024;
+    static final int PIECE_BYTES = 64 * 1024;
 
     /** Longest body of a request that is accepted. */
     static final int MAX_BODY_BYTES = 256 * 1024;
@@ -65,13 +65,13 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
     static final int MAX_UNSENT_BYTES = 64 * 1024;
 
     /** A reply may replace them: a page that has scripts needs another policy. */
-    private static final Map<String, String> SECURITY_HEADERS = Map.of(
+    static final Map<String, String> SECURITY_HEADERS = Map.of(
             "Content-Security-Policy", "default-src 'none'; frame-ancestors 'none'",
             "Cross-Origin-Resource-Policy", "same-origin",
             "Referrer-Policy", "no-referrer",
             "X-Content-Type-Options", "nosniff");
 
-    private static final Admission NOTHING = new Admission(false, body -> Reply.text(400, "there is no request"));
+    private static final Admission NOTHING = new Admission(0, body -> Reply.text(400, "there is no request"));
 
     private static final Logger LOG = LoggerFactory.getLogger(AdminConnection.class);
 
@@ -130,7 +130,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
             }
         } catch (RequestRefusedException atOnce) {
             ending = true;
-            admission = new Admission(false, unread -> atOnce.reply());
+            admission = new Admission(0, unread -> atOnce.reply());
         }
         if (ending || message instanceof LastHttpContent) {
             // The next request waits until this one is answered.
@@ -148,11 +148,9 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
             if (asksFirst) {
                 throw refusal;
             }
-            admission = new Admission(false, unread -> refusal.reply());
+            admission = new Admission(0, unread -> refusal.reply());
         }
-        if (admission.takesBody() && HttpUtil.getContentLength(head, 0L) > MAX_BODY_BYTES) {
-            throw tooLong();
-        }
+        admission.checkLength(HttpUtil.getContentLength(head, 0L));
         if (asksFirst) {
             channel.writeAndFlush(new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE));
         }
@@ -162,15 +160,12 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
         if (!part.isReadable()) {
             return;
         }
-        if (body.size() + part.readableBytes() > MAX_BODY_BYTES) {
-            throw tooLong();
+        admission.checkLength((long) body.size() + part.readableBytes());
+        // Strangers must not push out the uploads of operators.
+        if (admission.maxBodyBytes() > AdminHandler.MAX_PUBLIC_BODY_BYTES) {
+            moveTo(limits.receiving());
         }
-        moveTo(limits.receiving());
         body.writeBytes(ByteBufUtil.getBytes(part));
-    }
-
-    private static RequestRefusedException tooLong() {
-        return new RequestRefusedException(413, "the body is longer than " + MAX_BODY_BYTES + " bytes");
     }
 
     private void answer(HttpRequest asked) {
@@ -185,10 +180,7 @@ final class AdminConnection extends SimpleChannelInboundHandler<HttpObject> {
                 setDeadline(null);
                 moveTo(null);
             } else {
-                send(
-                        asked,
-                        Reply.text(503, "too many requests are waiting; ask again later")
-                                .with("Retry-After", "1"));
+                send(asked, Reply.BUSY);
             }
         }
     }

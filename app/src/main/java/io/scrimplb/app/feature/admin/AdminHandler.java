@@ -4,12 +4,15 @@ import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.scrimplb.membership.Claims;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -22,12 +25,22 @@ final class AdminHandler {
 
     private static final String READINESS = "/readyz";
 
+    /** Longest body that a client may send without a token: enough for a login. */
+    static final int MAX_PUBLIC_BODY_BYTES = 2 * 1024;
+
     private final Authentication authentication;
     private final @Nullable HostGuard hostGuard;
     private final ResourceTable table;
+    private final boolean published;
 
     /** @param hostGuard null to allow any host name */
     AdminHandler(Authentication authentication, @Nullable HostGuard hostGuard, ResourceTable table) {
+        this(authentication, hostGuard, table, false);
+    }
+
+    /** @param published whether it serves the domain of the console, where every request comes through the proxy, from anywhere */
+    AdminHandler(Authentication authentication, @Nullable HostGuard hostGuard, ResourceTable table, boolean published) {
+        this.published = published;
         this.authentication = authentication;
         this.hostGuard = hostGuard;
         this.table = table;
@@ -36,14 +49,24 @@ final class AdminHandler {
     /**
      * A request that is allowed.
      *
-     * @param takesBody whether the body is needed; otherwise it can be dropped
+     * @param maxBodyBytes 0 if the body is not needed, and can be dropped
      * @param answer called on the event loop with the body when the whole request has arrived
      */
-    record Admission(boolean takesBody, Function<byte[], HandlerResult> answer) {}
+    record Admission(int maxBodyBytes, Function<byte[], HandlerResult> answer) {
+        boolean takesBody() {
+            return maxBodyBytes > 0;
+        }
+
+        void checkLength(long bytes) throws RequestRefusedException {
+            if (takesBody() && bytes > maxBodyBytes) {
+                throw new RequestRefusedException(413, "the body is longer than " + maxBodyBytes + " bytes");
+            }
+        }
+    }
 
     /** Called on the event loop. */
     Admission admit(HttpRequest request, InetAddress client) throws RequestRefusedException {
-        if (ForwardingGuard.isFromLoadBalancer(request.headers())) {
+        if (!published && ForwardingGuard.isFromLoadBalancer(request.headers())) {
             throw new RequestRefusedException(403, "an admin address cannot be the endpoint of an application");
         }
         if (hostGuard != null && !hostGuard.admits(request.headers().getAll(HttpHeaderNames.HOST))) {
@@ -59,18 +82,16 @@ final class AdminHandler {
             throw new RequestRefusedException(403, "web pages of other sites cannot use the admin address");
         }
         Optional<ResourceTable.Match> match = table.find(request.method().name(), path);
-        boolean forwarded = ForwardingGuard.isForwarded(request.headers());
+        boolean forwarded = published || ForwardingGuard.isForwarded(request.headers());
         // A health check on this machine needs no token, so none has to be sent to whoever listens at the port.
         boolean localCheck = reads && path.equals(READINESS) && client.isLoopbackAddress() && !forwarded;
         boolean everybody =
                 localCheck || (match.isPresent() && match.get().page().access() == Access.PUBLIC);
-        Caller caller = everybody
-                ? Caller.ANYBODY
-                : authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
-        if (forwarded && (caller.equals(Caller.LOCAL) || caller.equals(Caller.SOCKET))) {
-            throw new RequestRefusedException(
-                    403, "a proxy has forwarded this request, so it needs a token; set admin-token and send it");
-        }
+        Caller caller = !everybody
+                ? identify(request, client, forwarded)
+                : reads && path.equals(Resource.SESSION)
+                        ? identifyIfPossible(request, client, forwarded)
+                        : stranger(client);
         // Only now, so that strangers do not learn what there is.
         ResourceTable.Page page = match.orElseThrow(() -> table.notFound(path)).page();
         if (!everybody && !caller.access().allows(page.access(), reads)) {
@@ -80,7 +101,7 @@ final class AdminHandler {
                             + " has the role " + caller.access().role());
         }
         return new Admission(
-                !reads,
+                reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : AdminConnection.MAX_BODY_BYTES,
                 body -> page.responder()
                         .answer(new AdminRequest(
                                 request.method().name(),
@@ -94,8 +115,42 @@ final class AdminHandler {
                                 headers(request))));
     }
 
-    private static Map<String, String> headers(HttpRequest request) {
+    private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {
+        Caller caller = authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
+        if (forwarded && (caller.equals(Caller.LOCAL) || caller.equals(Caller.SOCKET))) {
+            throw new RequestRefusedException(
+                    403, "a proxy has forwarded this request, so it needs a token; set admin-token and send it");
+        }
+        return caller;
+    }
+
+    private Caller identifyIfPossible(HttpRequest request, InetAddress client, boolean forwarded) {
+        try {
+            return identify(request, client, forwarded);
+        } catch (RequestRefusedException unknown) {
+            return stranger(client);
+        }
+    }
+
+    /** Workers are shared out by name. On the internet, one stranger must not keep the others from the login. */
+    private Caller stranger(InetAddress client) {
+        return published
+                ? new Caller(
+                        "anybody at " + ConnectionLimits.source(new InetSocketAddress(client, 0)),
+                        Access.PUBLIC,
+                        Claims.UNLIMITED)
+                : Caller.ANYBODY;
+    }
+
+    private Map<String, String> headers(HttpRequest request) {
         Map<String, String> headers = new HashMap<>();
+        if (published) {
+            // A login says in headers of its choice who the user is.
+            request.headers()
+                    .forEach(line -> headers.merge(
+                            line.getKey().toLowerCase(Locale.ROOT), line.getValue(), (one, more) -> one + "," + more));
+            return headers;
+        }
         for (String name : List.of("accept", "last-event-id")) {
             String value = request.headers().get(name);
             if (value != null) {

@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
  * @param name of the person or program, for the history of changes: 1 to 64 letters, digits and {@code . _ @ + -}
  * @param claims limits for what an announcer may announce
  * @param expires end of the token's validity, in full seconds
+ * @param session a random text if it is the token of a session in the console; else empty
  */
-public record ApiToken(String name, Access access, Claims claims, Instant expires) {
+public record ApiToken(String name, Access access, Claims claims, Instant expires, String session) {
     /** Name of a client with the {@code admin-token} of the configuration. */
     static final String ADMIN = "admin";
     /** Name of a client on this machine, if no token is needed. */
@@ -34,9 +35,18 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
         if (!NAME.matcher(name).matches()) {
             throw new IllegalArgumentException("the name must have 1 to 64 letters, digits and . _ @ + -");
         }
-        if (name.equals(ADMIN) || name.equals(LOCAL)) {
+        if (session.isEmpty() && (name.equals(ADMIN) || name.equals(LOCAL))) {
             throw new IllegalArgumentException("the name " + name + " is for clients without a token of their own");
         }
+    }
+
+    /** One that is not of a session. */
+    public ApiToken(String name, Access access, Claims claims, Instant expires) {
+        this(name, access, claims, expires, "");
+    }
+
+    public boolean isOfSession() {
+        return !session.isEmpty();
     }
 
     /**
@@ -49,6 +59,9 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
         put(json, "domains", claims.domains());
         put(json, "ports", claims.ports());
         put(json, "addresses", claims.addresses());
+        if (isOfSession()) {
+            json.put("session", session);
+        }
         return json.toString().getBytes(StandardCharsets.UTF_8);
     }
 
@@ -66,7 +79,7 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
      */
     static ApiToken fromJson(byte[] bytes) throws IOException {
         JsonNode json = JSON.readTree(bytes);
-        List<String> known = List.of("name", "role", "expires", "domains", "ports", "addresses");
+        List<String> known = List.of("name", "role", "expires", "domains", "ports", "addresses", "session");
         for (String field : (Iterable<String>) json::fieldNames) {
             if (!known.contains(field)) {
                 throw new IOException("unknown field " + field);
@@ -86,7 +99,8 @@ public record ApiToken(String name, Access access, Claims claims, Instant expire
                             json.has("addresses")
                                     ? TokenFlags.addresses(json.get("addresses").asText())
                                     : List.of()),
-                    Instant.ofEpochSecond(json.path("expires").asLong()));
+                    Instant.ofEpochSecond(json.path("expires").asLong()),
+                    json.path("session").asText());
         } catch (IllegalArgumentException bad) {
             throw new IOException(bad.getMessage(), bad);
         }

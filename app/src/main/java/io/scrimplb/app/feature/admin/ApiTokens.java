@@ -18,7 +18,7 @@ public interface ApiTokens {
         return Optional.of(signed.token().access());
     }
 
-    /** Accepts every token of these keys, for reading at most. */
+    /** Accepts every token of these keys, for reading at most. It accepts no session, because it cannot know whether one has ended. */
     static ApiTokens readOnly(Supplier<List<ApiTokenKey>> keys) {
         return new ApiTokens() {
             @Override
@@ -28,6 +28,9 @@ public interface ApiTokens {
 
             @Override
             public Optional<Access> access(Signed signed) {
+                if (signed.token().isOfSession()) {
+                    return Optional.empty();
+                }
                 return Optional.of(
                         signed.token().access() == Access.OPERATE
                                 ? Access.READ

@@ -37,7 +37,7 @@ final class Authentication {
         this(adminToken, Caller.LOCAL, tokens, wrong, clock);
     }
 
-    /** @param withoutToken who a client is if nobody needs a token */
+    /** @param withoutToken who a client is if there is no admin-token; {@link Caller#ANYBODY} to accept only tokens of the API */
     Authentication(
             @Nullable String adminToken,
             Caller withoutToken,
@@ -62,6 +62,10 @@ final class Authentication {
         Optional<String> shown = token(authorization);
         if (shown.isPresent() && shown.get().startsWith(ClusterSecret.API_TOKEN_PREFIX)) {
             return ofToken(shown.get(), client);
+        }
+        if (withoutToken.equals(Caller.ANYBODY)) {
+            throw unauthorized(
+                    "log in, or send a token of 'scrimp token create' (Authorization: Bearer …); the admin-token counts only at the admin address");
         }
         if (adminToken == null) {
             return withoutToken;
@@ -100,8 +104,12 @@ final class Authentication {
         Access access = tokens.access(signed)
                 .orElseThrow(() -> failed(
                         client,
-                        "the token of " + token.name() + " was revoked, or made with a retired cluster-secret"));
-        return new Caller(token.name(), access, token.claims(), signed.credential(), false);
+                        token.isOfSession()
+                                ? "the session of " + token.name() + " has ended; log in again"
+                                : "the token of " + token.name()
+                                        + " was revoked, or made with a retired cluster-secret"));
+        boolean owner = token.isOfSession() && access == Access.OPERATE;
+        return new Caller(token.name(), access, token.claims(), signed.credential(), owner);
     }
 
     private static Optional<String> token(List<String> headers) {

@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,10 +80,23 @@ final class BuiltInPages {
 
     private HandlerResult answer(Resource resource, AdminRequest request) {
         return (HandlerResult.Later) client -> resourceWorkers.execute(
-                request.caller(),
-                request.body().length,
-                () -> client.accept(
-                        make(request.path(), () -> resource.handler().answer(request))));
+                request.caller(), request.body().length, () -> answer(resource, request, client));
+    }
+
+    private static void answer(Resource resource, AdminRequest request, Consumer<Reply> client) {
+        CompletableFuture<Reply> reply;
+        try {
+            reply = resource.handler().answerLater(request);
+        } catch (RuntimeException | IOException | Error e) {
+            reply = CompletableFuture.failedFuture(e);
+        }
+        var unused =
+                reply.exceptionally(failure -> failed(request.path(), failure)).thenAccept(client);
+    }
+
+    private static Reply failed(String path, Throwable cause) {
+        LOG.error("admin: {} could not be answered; please report this", path, cause);
+        return Reply.text(500, "internal error; see the log");
     }
 
     @FunctionalInterface
@@ -93,8 +108,7 @@ final class BuiltInPages {
         try {
             return maker.make();
         } catch (RuntimeException | IOException | Error e) {
-            LOG.error("admin: {} could not be answered; please report this", path, e);
-            return Reply.text(500, "internal error; see the log");
+            return failed(path, e);
         }
     }
 

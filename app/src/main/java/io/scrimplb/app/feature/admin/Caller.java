@@ -10,7 +10,8 @@ import io.scrimplb.membership.CredentialRef;
  *     token is needed
  * @param claims what the caller may announce
  * @param credential its token, if that can be revoked
- * @param ownsProcess whether it has shown that it can read the files of the process: by the Unix socket, or with the admin-token
+ * @param ownsProcess whether it has shown that it can read the files of the process, by the Unix socket or with the admin-token, or has the session of an
+ *     operator. Only who can read or write these files can give somebody such a session
  */
 public record Caller(String name, Access access, Claims claims, CredentialRef credential, boolean ownsProcess) {
     /** A client without a token, where one is needed for everything that is not public. */

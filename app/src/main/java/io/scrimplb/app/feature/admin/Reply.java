@@ -8,6 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /** A complete response, or the beginning of one that goes on. Immutable. */
 public final class Reply implements HandlerResult {
+    public static final Reply BUSY =
+            text(503, "too many requests are waiting; ask again later").with("Retry-After", "1");
+
     private final int status;
     private final String contentType;
     private final byte[] body;

@@ -1,6 +1,7 @@
 package io.scrimplb.app.feature.admin;
 
 import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Something at the admin address that can be read or changed.
@@ -14,5 +15,25 @@ public record Resource(String method, String path, Access access, Handler handle
     @FunctionalInterface
     public interface Handler {
         Reply answer(AdminRequest request) throws IOException;
+
+        /** What the server calls. */
+        default CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException {
+            return CompletableFuture.completedFuture(answer(request));
+        }
     }
+
+    /** A handler that waits without a thread. It has to limit how many requests wait, and for how long. */
+    @FunctionalInterface
+    public interface LateHandler extends Handler {
+        @Override
+        CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException;
+
+        @Override
+        default Reply answer(AdminRequest request) throws IOException {
+            return answerLater(request).join();
+        }
+    }
+
+    /** Tells a client who it is. It is public, but a token counts if there is one. */
+    public static final String SESSION = "/api/v1/session";
 }

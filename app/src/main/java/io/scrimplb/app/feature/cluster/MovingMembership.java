@@ -3,11 +3,11 @@ package io.scrimplb.app.feature.cluster;
 import io.scrimplb.app.config.ScrimpConfig;
 import io.scrimplb.app.process.StartException;
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipStats;
@@ -250,8 +250,8 @@ public final class MovingMembership implements Membership {
     }
 
     @Override
-    public void inquire(String loadBalancerId, long number, Application application) {
-        current.inquire(loadBalancerId, number, application);
+    public void inquire(String loadBalancerId, Inquiry inquiry) {
+        current.inquire(loadBalancerId, inquiry);
     }
 
     @Override

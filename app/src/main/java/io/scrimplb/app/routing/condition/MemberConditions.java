@@ -4,6 +4,7 @@ import io.scrimplb.app.feature.Feature;
 import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
@@ -24,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +57,9 @@ public final class MemberConditions implements MembershipEvents, Feature {
 
     /** Ids of the backends that the orchestrator removes. */
     private final Set<String> retired = new HashSet<>();
+
+    /** Applications for which the check of an operator counts, and not what their members find. */
+    private Set<String> overruled = Set.of();
 
     /**
      * @param endpoints of the proxy
@@ -161,6 +166,15 @@ public final class MemberConditions implements MembershipEvents, Feature {
         endpoints.retain(new HashSet<>(next.values()));
     }
 
+    /** Sets the applications whose members check them by settings that an operator has replaced. */
+    public synchronized void overrule(Set<String> applications) {
+        if (!applications.equals(overruled)) {
+            overruled = Set.copyOf(applications);
+            conditions.forEach((id, condition) ->
+                    Optional.ofNullable(handles.get(id)).ifPresent(handle -> passOn(id, handle, condition)));
+        }
+    }
+
     private void passOn(String id, String handle, BackendCondition condition) {
         report(id, handle, condition, condition.drain().map(UsageAnswers::holds).orElse(Map.of()));
         answer(id, handle, condition);
@@ -173,7 +187,9 @@ public final class MemberConditions implements MembershipEvents, Feature {
                         retired.contains(id)
                                 || condition.drain().map(DrainRequest::leaving).orElse(false),
                         condition.drain().map(DrainRequest::applications).orElse(Set.of()),
-                        condition.notReady(),
+                        condition.notReady().stream()
+                                .filter(identity -> !overruled.contains(Application.nameIn(identity)))
+                                .collect(Collectors.toUnmodifiableSet()),
                         condition.load().map(MemberConditions::load).orElse(null),
                         holds));
     }

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.control;
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.app.config.ApplicationOwner;
 import io.scrimplb.app.config.ApplicationSettings;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.config.EndpointOverride;
 import io.scrimplb.app.config.LoginConfig;
 import io.scrimplb.app.config.LoginMisfit;
@@ -17,6 +18,7 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
+import io.scrimplb.app.routing.registry.RouteChanges;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.AdminState;
@@ -37,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Tells in a few lines what an operator's change does to the present applications. What matters most comes first. */
 public final class ChangeEffects {
-    /** Further lines are only counted. */
+    /** Further lines that take nothing away are only counted. */
     static final int MAX_LINES = 20;
 
     /** Protocols of applications whose requests the load balancer does not see. */
@@ -77,7 +79,7 @@ public final class ChangeEffects {
     }
 
     /** The effects of replacing one configuration by another. Call it once. */
-    public List<String> of(SharedConfig before, SharedConfig after) {
+    public Effects of(SharedConfig before, SharedConfig after) {
         known.applications().forEach(application -> endpoints(application, before, after));
         Set<String> names = new TreeSet<>(before.applications().keySet());
         names.addAll(after.applications().keySet());
@@ -101,15 +103,9 @@ public final class ChangeEffects {
                 checkMember(name, state);
             }
         });
-        List<String> lines = new ArrayList<>(outages);
-        lines.addAll(doubts);
+        List<String> lines = new ArrayList<>(doubts);
         lines.addAll(changes);
-        int rest = lines.size() - MAX_LINES;
-        if (rest > 0) {
-            lines = new ArrayList<>(lines.subList(0, MAX_LINES));
-            lines.add("and " + rest + " more changes");
-        }
-        return List.copyOf(lines);
+        return new Effects(Effects.limited(outages, RouteChanges.MAX_LINES), Effects.limited(lines, MAX_LINES), false);
     }
 
     private void endpoints(ApplicationStatus application, SharedConfig before, SharedConfig after) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.lease;
 
 import io.scrimplb.app.config.ApplicationVersion;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.feature.Feature;
 import io.scrimplb.app.feature.peers.Peers;
 import io.scrimplb.app.feature.peers.Replication;
@@ -14,7 +15,6 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.proxy.check.HealthChecks;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -151,16 +151,8 @@ public final class LeaseService implements Feature {
                 // The id of a lease depends on this member's address, and those of the earlier run are not known yet.
                 throw refused("this load balancer is still starting; try again", true);
             }
-            Application application = request.application();
-            InetSocketAddress endpoint = new InetSocketAddress(request.address(), application.applicationPort());
-            String id = LeasedApplication.id(
-                    application.name(), reached(request.address()), endpoint.getPort(), request.claims());
-            LeasedApplication wanted = new LeasedApplication(
-                    id,
-                    request.address(),
-                    application,
-                    new MemberFacts(request.claims(), Optional.of(request.client()), request.credential()));
-            Lease before = table.find(id);
+            LeasedApplication wanted = leased(request);
+            Lease before = table.find(wanted.id());
             if (!sharing.fits(new Lease(wanted, request.length(), 0, request.by(), 0))) {
                 throw refused("the application has too many settings; shorten its lists", false);
             }
@@ -176,6 +168,32 @@ public final class LeaseService implements Feature {
                     LeaseMessage.leases(List.of(lease)), written, known && written.isDone() ? CHECK_AGAIN : STORE_WAIT);
             return tried(lease, known).thenCombine(replicated, Stored::new);
         });
+    }
+
+    /** What an announcement would take away. Renewals and the announcements of tenants are not tried. */
+    public CompletableFuture<Effects> effectsOf(LeaseRequest request) {
+        return onWorker(() -> {
+            CompletableFuture<Effects> effects = CompletableFuture.completedFuture(Effects.NONE);
+            if (!opened || !request.claims().isOperator()) {
+                return effects;
+            }
+            LeasedApplication wanted = leased(request);
+            Lease before = table.find(wanted.id());
+            return before != null && before.application().application().equals(wanted.application())
+                    ? effects
+                    : control.ask(registry -> registry.effectsOf(wanted));
+        });
+    }
+
+    private LeasedApplication leased(LeaseRequest request) {
+        Application application = request.application();
+        String id = LeasedApplication.id(
+                application.name(), reached(request.address()), application.applicationPort(), request.claims());
+        return new LeasedApplication(
+                id,
+                request.address(),
+                application,
+                new MemberFacts(request.claims(), Optional.of(request.client()), request.credential()));
     }
 
     /** @param known whether only its time was renewed */

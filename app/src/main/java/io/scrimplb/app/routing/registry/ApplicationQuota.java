@@ -71,6 +71,15 @@ final class ApplicationQuota {
         trustedBytes = heapBytes / 5 * 3;
     }
 
+    /** A copy. */
+    ApplicationQuota(ApplicationQuota original) {
+        cost = original.cost;
+        limitedBytes = original.limitedBytes;
+        trustedBytes = original.trustedBytes;
+        used.putAll(original.used);
+        waiting.addAll(original.waiting);
+    }
+
     ApplicationCost cost() {
         return cost;
     }

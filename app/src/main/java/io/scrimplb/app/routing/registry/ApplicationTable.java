@@ -56,6 +56,17 @@ final class ApplicationTable {
         this.claims = new ClaimTable(policy);
     }
 
+    /** A copy. */
+    ApplicationTable(ApplicationTable original, ApplicationQuota quota, ReachabilityChecks reachability) {
+        this.reachability = reachability;
+        this.rememberFor = original.rememberFor;
+        this.quota = quota;
+        this.claims = original.claims.copy();
+        original.applications.forEach((name, one) -> applications.put(name, one.copy(claims, reachability)));
+        refusals.putAll(original.refusals);
+        namesBySource.putAll(original.namesBySource);
+    }
+
     /** Replaces the policy after a reload. All offers have to be replaced after it. */
     void policy(ClaimPolicy next) {
         claims.policy(next);

@@ -4,6 +4,7 @@ import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What backends may ask for, and what they get by default.
@@ -18,6 +19,7 @@ import java.util.List;
  * @param defaults settings of applications that set none
  * @param tls which listeners speak TLS
  * @param names which tenants have plain names
+ * @param consoleDomain the host of the console, of which no application gets anything
  */
 public record ClaimPolicy(
         List<PortRange> allowedListenPorts,
@@ -25,7 +27,8 @@ public record ClaimPolicy(
         int defaultListenPort,
         ApplicationDefaults defaults,
         ListenerTlsPolicy tls,
-        ApplicationNames names) {
+        ApplicationNames names,
+        Optional<String> consoleDomain) {
     public ClaimPolicy {
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);
@@ -38,7 +41,19 @@ public record ClaimPolicy(
             int defaultListenPort,
             ApplicationDefaults defaults,
             ListenerTlsPolicy tls) {
-        this(allowedListenPorts, allowedDomains, defaultListenPort, defaults, tls, ApplicationNames.NONE);
+        this(
+                allowedListenPorts,
+                allowedDomains,
+                defaultListenPort,
+                defaults,
+                tls,
+                ApplicationNames.NONE,
+                Optional.empty());
+    }
+
+    /** Whether the console is served at its domain, which it is only by HTTPS. */
+    boolean servesConsole() {
+        return consoleDomain.isPresent() && tls.on() && tls.terminates(defaultListenPort);
     }
 
     boolean allowsPort(int port) {

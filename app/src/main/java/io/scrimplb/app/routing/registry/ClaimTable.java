@@ -29,12 +29,24 @@ final class ClaimTable {
         this.policy = policy;
     }
 
+    ClaimTable copy() {
+        ClaimTable copy = new ClaimTable(policy);
+        copy.hosts.putAll(hosts);
+        ports.forEach((number, usage) -> copy.ports.put(number, usage.copy()));
+        copy.sequence = sequence;
+        return copy;
+    }
+
     /** Replaces the policy after a reload. */
     void policy(ClaimPolicy next) {
         policy = next;
         ports.values().forEach(claims -> claims.policy(next));
         hosts.forEach((host, claims) -> claims.forEach(claim -> port(claim).settle(host, claims)));
         ports.values().forEach(PortUsage::settle);
+    }
+
+    ClaimPolicy policy() {
+        return policy;
     }
 
     /** The claims on each host, in order of priority. */

@@ -68,6 +68,16 @@ final class EndpointAddressRules {
         this.interfacesReadAt = now;
     }
 
+    /** A copy. */
+    EndpointAddressRules(EndpointAddressRules original) {
+        this.interfaces = original.interfaces;
+        this.local = original.local;
+        this.interfacesReadAt = original.interfacesReadAt;
+        this.forbidden.addAll(original.forbidden);
+        this.otherLoadBalancers = original.otherLoadBalancers;
+        this.ownPorts = original.ownPorts;
+    }
+
     /**
      * Reads the addresses of the network interfaces. Empty if that fails, for example because the process has no file
      * descriptor left. Takes about 100 µs, more with many interfaces.

@@ -64,6 +64,14 @@ final class MemberTable {
         this.quota = quota;
     }
 
+    /** A copy. */
+    MemberTable(MemberTable original, ApplicationQuota quota) {
+        this(original.retention, quota);
+        original.members.forEach((id, known) -> members.put(id, known.copy()));
+        original.away.forEach((id, known) -> away.put(id, known.copy()));
+        handles.addAll(original.handles);
+    }
+
     /** Members in the present view. */
     Collection<RegisteredMember> present() {
         return members.values();

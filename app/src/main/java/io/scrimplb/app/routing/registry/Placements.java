@@ -1,26 +1,41 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.config.Effects;
+import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
 import java.util.function.IntPredicate;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Tells a member where one of its applications is served, or what is in the way of a new one. Changes nothing. Not thread-safe. */
-record Placements(OfferIntake intake, ApplicationTable applications, RoutingTable table) {
+/**
+ * Tells a member where one of its applications is served, what is in the way of a new one, and what a change would take away. Only the
+ * operator's machines learn the last: it takes a trial with all applications, and names those of others. Changes nothing. Not thread-safe.
+ *
+ * @param trials makes a copy of the registry
+ */
+record Placements(OfferIntake intake, ApplicationTable applications, RoutingTable table, Supplier<Registry> trials) {
     /** Routes that an answer names. */
     private static final int MAX_ROUTES = WireLimits.REPORT_LINES;
 
     /** @param isOpen whether the listener of a port is bound */
-    Placement of(RegisteredMember member, MemberFacts facts, long number, Application wanted, IntPredicate isOpen) {
+    Placement of(RegisteredMember member, MemberFacts facts, Inquiry inquiry, IntPredicate isOpen) {
+        long number = inquiry.number();
+        Application wanted = inquiry.application();
         String name = intake.name(wanted, facts);
+        if (inquiry.question() == Inquiry.Question.REMOVING) {
+            return tried(member, facts, inquiry);
+        }
         Offer offer = intake.examine(member.handle, wanted, facts);
         RouteSet routes = offer.routes();
         RegisteredApplication known = applications.applications().get(name);
@@ -30,7 +45,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                         .filter(one -> !one.source().equals(member.handle))
                         .toList();
         Offer present = known == null ? null : known.offer(member.handle);
-        if (known == null || present == null) {
+        if (known == null || present == null || inquiry.question() == Inquiry.Question.ADDING) {
             List<String> obstacles = new ArrayList<>(offer.refusals());
             if (!others.isEmpty()
                     && others.stream()
@@ -40,6 +55,15 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                         + "; choose another name, or give it the same domains and paths to share its requests");
             }
             holder(name, offer).ifPresent(obstacles::add);
+            applications
+                    .claims()
+                    .policy()
+                    .consoleDomain()
+                    .filter(routes.hosts()::contains)
+                    .ifPresent(host -> obstacles.add(host + " is the domain of the console; choose another one"));
+            if (obstacles.isEmpty() && inquiry.question() == Inquiry.Question.ADDING) {
+                return tried(member, facts, inquiry);
+            }
             return new Placement(
                     number, obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), obstacles);
         }
@@ -67,6 +91,41 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                 number, Placement.State.SERVED, each(routes, (host, path) -> url(routes, host, path)), notes);
     }
 
+    private Placement tried(RegisteredMember member, MemberFacts facts, Inquiry inquiry) {
+        Effects effects = Effects.NONE;
+        if (facts.claims().isOperator()) {
+            String name = inquiry.application().name();
+            Announcement now = Objects.requireNonNullElse(member.announcement, Announcement.NONE);
+            List<Application> offered = new ArrayList<>(now.applications());
+            offered.removeIf(one -> one.name().equals(name));
+            if (inquiry.question() == Inquiry.Question.ADDING) {
+                offered.add(inquiry.application());
+            }
+            var next = new Announcement(now.revision() + 1, now.advertiseAddress(), offered, false, now.tunnel(), true);
+            effects = trials.get().effectsOf(Set.of(name), trial -> trial.announced(member.member, next, facts));
+        }
+        Placement.State state = effects.needsConfirmation() ? Placement.State.TO_CONFIRM : Placement.State.FREE;
+        return new Placement(inquiry.number(), state, List.of(), effects.others(), effects.takesAway());
+    }
+
+    /** Many servers may announce at the same time, so only one that comes near another application is tried. */
+    Effects ofLease(LeasedApplication lease) {
+        String name = intake.name(lease.application(), lease.facts());
+        RouteSet routes =
+                intake.examine(lease.id(), lease.application(), lease.facts()).routes();
+        PortUsage port = applications.claims().ports().get(routes.port());
+        boolean near = routes.kind() != RouteSet.Kind.HTTP
+                || (port != null && port.hasRawClaims())
+                || routes.hosts().stream().anyMatch(host -> host.startsWith("*"))
+                || routes.hosts().stream()
+                        .flatMap(host -> RouteAssignment.covering(host).stream())
+                        .flatMap(host -> applications.claims().at(host).stream())
+                        .anyMatch(claim -> !claim.claimant().application().equals(name));
+        return near && lease.facts().claims().isOperator()
+                ? trials.get().effectsOf(Set.of(name), trial -> trial.leased(lease))
+                : Effects.NONE;
+    }
+
     private static List<String> each(RouteSet routes, BinaryOperator<String> text) {
         return routes.hosts().stream()
                 .flatMap(host -> routes.paths().stream().map(path -> text.apply(host, path)))
@@ -76,19 +135,10 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
 
     private String url(RouteSet routes, String host, String path) {
         PortUsage port = applications.claims().ports().get(routes.port());
-        boolean tls = port != null && port.decrypts();
-        return switch (routes.kind()) {
-            case TCP -> "tcp://*:" + routes.port();
-            case PASSTHROUGH -> "tls://" + host + ":" + routes.port();
-            case HTTP ->
-                (tls ? "https://" : "http://")
-                        + host
-                        + (routes.port() == (tls ? 443 : 80) ? "" : ":" + routes.port())
-                        + path;
-        };
+        return RouteSet.url(routes.kind(), port != null && port.decrypts(), routes.port(), host, path);
     }
 
-    /** Names a live application that has one of the routes, or that would lose its host. */
+    /** Names a live application that has one of the routes, and would keep it. */
     private Optional<String> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
         boolean wholePort = routes.kind() == RouteSet.Kind.TCP;
@@ -97,20 +147,18 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                 Claimant other = claim.claimant();
                 boolean same = claim.port() == routes.port()
                         && (claim.kind() != routes.kind() || !Collections.disjoint(claim.paths(), routes.paths()));
-                boolean displaced =
-                        !wholePort && other.rank().limited() && offer.rights().unlimited();
-                if ((same || displaced)
+                boolean displaced = other.rank().limited() && offer.rights().unlimited();
+                if (same
+                        && !displaced
                         && !other.rank().remembered()
                         && !other.application().equals(name)) {
                     return Optional.of(
                             wholePort
                                     ? "port " + routes.port() + " is in use by another application; choose another one"
                                     : "application " + other.application() + " has " + host
-                                            + (displaced
-                                                    ? ""
-                                                    : ClaimTable.common(claim.paths(), routes.paths()).stream()
-                                                            .findFirst()
-                                                            .orElse(""))
+                                            + ClaimTable.common(claim.paths(), routes.paths()).stream()
+                                                    .findFirst()
+                                                    .orElse("")
                                             + " already; choose another domain or path, or remove that application");
                 }
             }

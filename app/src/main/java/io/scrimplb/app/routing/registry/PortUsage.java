@@ -39,6 +39,21 @@ final class PortUsage {
         }
     }
 
+    PortUsage copy() {
+        PortUsage copy = new PortUsage(number, policy);
+        byKind.forEach((kind, claimants) -> copy.claimants(kind).putAll(claimants));
+        copy.passedOn.addAll(passedOn);
+        copy.use = use;
+        copy.holder = holder;
+        return copy;
+    }
+
+    /** Whether anybody claims it for something else than HTTP. */
+    boolean hasRawClaims() {
+        return !claimants(RouteSet.Kind.TCP).isEmpty()
+                || !claimants(RouteSet.Kind.PASSTHROUGH).isEmpty();
+    }
+
     int number() {
         return number;
     }

@@ -42,6 +42,14 @@ final class ReachabilityChecks {
     /** No check is due before this time, because the last batch was full. */
     private Instant resumeAt = Instant.EPOCH;
 
+    ReachabilityChecks() {}
+
+    /** A copy that knows what is unreachable. */
+    ReachabilityChecks(ReachabilityChecks original) {
+        original.checks.forEach((endpoint, check) ->
+                checks.computeIfAbsent(endpoint, first -> new Check()).unreachableSince = check.unreachableSince);
+    }
+
     /** Adds an endpoint that is checked at least once. */
     void add(InetSocketAddress endpoint) {
         checks.putIfAbsent(endpoint, new Check());

@@ -181,7 +181,7 @@ final class RedirectPortRoutes {
         Map<String, Set<String>> hostsByApplication = new HashMap<>();
         assignment.routesByPort().values().stream()
                 .flatMap(List::stream)
-                .filter(route -> !isBlock(route))
+                .filter(route -> applications.containsKey(route.upstream()))
                 .forEach(route -> setOf(hostsByApplication, route.upstream()).add(route.host()));
         assignment
                 .passthroughs()

@@ -61,6 +61,21 @@ final class RegisteredApplication {
         this.retained = new RetainedOffers(reachability);
     }
 
+    /** A copy in a copy of the tables. */
+    RegisteredApplication copy(ClaimTable otherClaims, ReachabilityChecks reachability) {
+        RegisteredApplication copy = new RegisteredApplication(name, otherClaims, reachability);
+        copy.offers.putAll(offers);
+        copy.retained.copyFrom(retained);
+        copy.requests = requests;
+        copy.excluded = excluded;
+        copy.protocol = protocol;
+        copy.plan = plan;
+        copy.lastFilters = lastFilters;
+        copy.lastSettingsBytes = lastSettingsBytes;
+        copy.rememberedSince = rememberedSince;
+        return copy;
+    }
+
     String name() {
         return name;
     }

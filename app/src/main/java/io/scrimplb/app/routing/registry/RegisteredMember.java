@@ -60,6 +60,19 @@ final class RegisteredMember {
         this.handle = handle;
     }
 
+    RegisteredMember copy() {
+        RegisteredMember copy = new RegisteredMember(member, self, handle);
+        copy.announcement = announcement;
+        copy.facts = facts;
+        copy.suspected = suspected;
+        copy.keepUntil = keepUntil;
+        copy.lastSeen = lastSeen;
+        copy.awaySince = awaySince;
+        copy.missing = missing;
+        copy.endpoints = endpoints;
+        return copy;
+    }
+
     /** What its certificate allows; null while that is not known. */
     @Nullable
     Claims claims() {

@@ -1,12 +1,13 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.certificates.TlsMaterial;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -59,7 +61,7 @@ public final class Registry {
     private final ApplicationQuota quota;
     private final EndpointAddressRules addresses;
     private final OfferIntake intake;
-    private final ReachabilityChecks reachability = new ReachabilityChecks();
+    private final ReachabilityChecks reachability;
     private final RoutingTable table;
     /** Applications that were announced without a backend process, by id. */
     private final Map<String, LeasedApplication> leased = new TreeMap<>();
@@ -99,13 +101,47 @@ public final class Registry {
         this.clock = clock;
         this.material = material;
         this.quota = quota;
+        this.reachability = new ReachabilityChecks();
         this.addresses = new EndpointAddressRules(interfaces, clock.instant());
         addresses.forbid(policy.forbiddenEndpoints());
         this.members = new MemberTable(policy.retention(), quota);
         this.applications =
                 new ApplicationTable(policy.claims(), policy.retention().rememberFor(), quota, reachability);
         this.intake = new OfferIntake(policy.claims(), addresses, quota, applications);
-        this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses);
+        this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses, true);
+    }
+
+    private Registry(Registry original) {
+        this.policy = original.policy;
+        this.clock = original.clock;
+        this.material = original.material;
+        this.staticApplications = original.staticApplications;
+        this.admitted = original.admitted;
+        this.leased.putAll(original.leased);
+        this.quota = new ApplicationQuota(original.quota);
+        this.reachability = new ReachabilityChecks(original.reachability);
+        this.addresses = new EndpointAddressRules(original.addresses);
+        this.members = new MemberTable(original.members, quota);
+        this.applications = new ApplicationTable(original.applications, quota, reachability);
+        this.intake = new OfferIntake(policy.claims(), addresses, quota, applications);
+        this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses, false);
+    }
+
+    /** A copy on which a change can be tried, on any one thread. It shares nothing that changes. Its versions keep doing what they do now. */
+    public Registry copy() {
+        refresh();
+        return new Registry(this);
+    }
+
+    /**
+     * Makes a change, and tells what it has done to the routes and their protection. For a {@link #copy}.
+     *
+     * @param changed the applications that the change is about
+     */
+    public Effects effectsOf(Set<String> changed, Consumer<Registry> change) {
+        ProxySpec before = spec();
+        change.accept(this);
+        return RouteChanges.of(before, spec(), changed);
     }
 
     /**
@@ -191,18 +227,27 @@ public final class Registry {
     }
 
     /**
-     * What happens to an application of a member, or would happen if it announced it. Empty if the member has announced nothing yet.
+     * What happens to an application of a member, or would happen if it announced or removed it. Empty if the member has announced nothing yet.
      *
      * @param isOpen whether the listener of a port is bound
      */
-    public Optional<Placement> placement(Member member, long number, Application application, IntPredicate isOpen) {
+    public Optional<Placement> placement(Member member, Inquiry inquiry, IntPredicate isOpen) {
         RegisteredMember known = members.present(member.id());
         MemberFacts facts = known == null ? null : known.self ? OWN : known.facts;
         if (known == null || facts == null) {
             return Optional.empty();
         }
         refresh();
-        return Optional.of(new Placements(intake, applications, table).of(known, facts, number, application, isOpen));
+        return Optional.of(placements().of(known, facts, inquiry, isOpen));
+    }
+
+    /** What it would do to announce an application without a backend process. Changes nothing. */
+    public Effects effectsOf(LeasedApplication application) {
+        return placements().ofLease(application);
+    }
+
+    private Placements placements() {
+        return new Placements(intake, applications, table, this::copy);
     }
 
     /** Adds or replaces an application that was announced without a backend process. */

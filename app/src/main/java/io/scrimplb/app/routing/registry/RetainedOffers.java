@@ -38,6 +38,12 @@ final class RetainedOffers {
         this.reachability = reachability;
     }
 
+    void copyFrom(RetainedOffers original) {
+        original.offers.values().forEach(this::add);
+        needed = original.needed;
+        end = original.end;
+    }
+
     void add(Offer offer) {
         if (offers.isEmpty()) {
             offers = new LinkedHashMap<>();

@@ -1,6 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.config.LoginConfig;
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -37,6 +37,7 @@ final class RouteAssignment {
     private final ClaimTable claims;
     private final boolean limitedWait;
     private final LoginPlaces logins;
+    private final Optional<String> console;
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
     private final List<PassthroughSpec> passthroughs = new ArrayList<>();
     /** Claims that an application did not get, by application and reason. */
@@ -66,8 +67,9 @@ final class RouteAssignment {
     /** The claims on wildcards. Each host asks for all wildcards above it, and few of them exist. */
     private final Map<String, List<RouteClaim>> wildcards = new HashMap<>();
 
-    private RouteAssignment(ClaimTable claims, List<LoginConfig> logins, boolean limitedWait) {
-        this.logins = new LoginPlaces(logins);
+    private RouteAssignment(ClaimTable claims, RegistryPolicy policy, boolean limitedWait) {
+        this.logins = new LoginPlaces(policy.forwarding().logins());
+        this.console = policy.claims().consoleDomain();
         this.claims = claims;
         this.limitedWait = limitedWait;
         claims.hosts().subMap("*", "+").forEach((wildcard, onWildcard) -> {
@@ -82,16 +84,31 @@ final class RouteAssignment {
      * @param limitedWait whether members with join tokens get nothing yet, because members with the cluster secret may
      *     still come
      */
-    static RouteAssignment of(ClaimTable claims, List<LoginConfig> logins, boolean limitedWait) {
-        RouteAssignment assignment = new RouteAssignment(claims, logins, limitedWait);
+    static RouteAssignment of(ClaimTable claims, RegistryPolicy policy, boolean limitedWait) {
+        RouteAssignment assignment = new RouteAssignment(claims, policy, limitedWait);
         assignment.settlePorts();
         claims.hosts().forEach(assignment::assign);
         assignment.logins.hosts().stream()
                 .filter(host -> !claims.hosts().containsKey(host))
                 .forEach(host -> assignment.blockWildcards(host, List.of()));
+        assignment.console.ifPresent(host -> assignment.routeConsole(host, policy.claims()));
         assignment.passthroughs.sort(Comparator.comparingInt((PassthroughSpec one) -> Integer.parseInt(one.listener()))
                 .thenComparing(PassthroughSpec::host));
         return assignment;
+    }
+
+    /** No wildcard answers for the host of the console, at any port. */
+    private void routeConsole(String host, ClaimPolicy policy) {
+        int own = policy.servesConsole() ? policy.defaultListenPort() : -1;
+        routesByPort.forEach((port, routes) -> {
+            if (port != own) {
+                routes.add(new RouteSpec(Integer.toString(port), host, ROOT, RouteSpec.NOBODY));
+            }
+        });
+        if (policy.servesConsole()) {
+            add(own, new RouteSpec(Integer.toString(own), host, ROOT, ConsoleConfig.UPSTREAM));
+            decryptedForTrusted.add(host);
+        }
     }
 
     /** By port, in the order of hosts and paths. */
@@ -324,8 +341,11 @@ final class RouteAssignment {
                 paths.size();
     }
 
-    /** Why a member with a join token may not have a claim; empty if it may, and for all other claims. */
+    /** Why an application may not have a claim; empty if it may. Except on the host of the console, only tenants are refused. */
     private Optional<String> refusal(String host, RouteClaim claim) {
+        if (console.isPresent() && console.get().equals(host)) {
+            return Optional.of("that is the domain of the console; use another one");
+        }
         if (!claim.claimant().rank().limited()) {
             return Optional.empty();
         }

@@ -120,6 +120,15 @@ final class RouteSet {
         };
     }
 
+    /** One route as a client would write it, such as {@code https://shop.example.com/cart}. */
+    static String url(Kind kind, boolean tls, int port, String host, String path) {
+        return switch (kind) {
+            case TCP -> "tcp://*:" + port;
+            case PASSTHROUGH -> "tls://" + host + ":" + port;
+            case HTTP -> (tls ? "https://" : "http://") + host + (port == (tls ? 443 : 80) ? "" : ":" + port) + path;
+        };
+    }
+
     @Override
     public boolean equals(@Nullable Object other) {
         return other == this

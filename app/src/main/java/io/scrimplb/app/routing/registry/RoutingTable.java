@@ -37,6 +37,7 @@ final class RoutingTable {
     private final ApplicationTable applications;
     private final ReachabilityChecks reachability;
     private final EndpointAddressRules addresses;
+    private final boolean plansVersions;
     private final CertificateQuota certificateQuota = new CertificateQuota();
     private final Rollouts rollouts = new Rollouts();
     private final ProblemFinder problemFinder = new ProblemFinder();
@@ -51,13 +52,18 @@ final class RoutingTable {
     private Map<String, RouteTexts> routeTexts = Map.of();
     private Map<String, Claims> certificateHosts = Map.of();
 
-    /** @param leased a live view */
+    /**
+     * @param leased a live view
+     * @param plansVersions false to leave the versions as they are
+     */
     RoutingTable(
             MemberTable members,
             Collection<LeasedApplication> leased,
             ApplicationTable applications,
             ReachabilityChecks reachability,
-            EndpointAddressRules addresses) {
+            EndpointAddressRules addresses,
+            boolean plansVersions) {
+        this.plansVersions = plansVersions;
         this.addresses = addresses;
         this.members = members;
         this.leased = leased;
@@ -158,10 +164,11 @@ final class RoutingTable {
                 .refusals()
                 .forEach((source, message) ->
                         findings.add(new ProblemFinder.Finding(new Subject("member", source), message, source)));
-        planVersions(now);
+        if (plansVersions) {
+            planVersions(now);
+        }
         followAwayBackends(findings, now);
-        RouteAssignment assignment =
-                RouteAssignment.of(applications.claims(), policy.forwarding().logins(), limitedWait);
+        RouteAssignment assignment = RouteAssignment.of(applications.claims(), policy, limitedWait);
         Map<Integer, PortUsage> ports = applications.claims().ports();
         decisions = OperatorDecisions.of(policy.shared(), members, now);
         ProxySpec next = new SpecDerivation(policy, decisions, addresses)

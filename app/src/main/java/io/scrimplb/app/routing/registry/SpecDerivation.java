@@ -4,15 +4,18 @@ import io.scrimplb.app.certificates.TlsMaterial;
 import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.config.AuthSpec;
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.app.config.PlainHttp;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.DenySpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
@@ -103,7 +106,7 @@ final class SpecDerivation {
                 routes.addAll(ofPort);
             }
             ofPort.stream()
-                    .filter(route -> !route.upstream().equals(RouteSpec.NOBODY))
+                    .filter(route -> applications.containsKey(route.upstream()))
                     .forEach(route -> used.computeIfAbsent(route.upstream(), name -> new HashSet<>())
                             .add(route.host()));
             open(port, ports, listeners);
@@ -121,6 +124,7 @@ final class SpecDerivation {
         if (!forwarding.logins().isEmpty() || upstreams.stream().anyMatch(one -> AuthSpec.isAmong(one.filters()))) {
             new AuthBinding(policy, applications, used, findings).bind(upstreams);
         }
+        addConsole(upstreams, findings);
         List<CertificateSpec> certificates = certificates(listeners.values(), routes, material, findings);
         return new ProxySpec(
                 0,
@@ -135,6 +139,27 @@ final class SpecDerivation {
                 forwarding.limits(),
                 forwarding.timeouts(),
                 forwarding.trustedProxies());
+    }
+
+    /** Of the filters for all applications, only those that keep networks out apply to the console. */
+    private void addConsole(List<UpstreamSpec> upstreams, List<ProblemFinder.Finding> findings) {
+        ClaimPolicy claims = policy.claims();
+        if (claims.servesConsole()) {
+            upstreams.add(UpstreamSpec.local(
+                    ConsoleConfig.UPSTREAM,
+                    claims.defaults().settings().filters().stream()
+                            .filter(one ->
+                                    one.unconditional() instanceof AllowSpec || one.unconditional() instanceof DenySpec)
+                            .toArray(FilterSpec[]::new)));
+        } else {
+            claims.consoleDomain()
+                    .ifPresent(domain -> findings.add(new ProblemFinder.Finding(
+                            new Subject("console", ""),
+                            "is not served at " + domain + ", because it needs HTTPS: "
+                                    + (claims.tls().on()
+                                            ? "take port " + claims.defaultListenPort() + " out of plain-ports"
+                                            : "turn on acme, or set certificates"))));
+        }
     }
 
     private void open(int port, Map<Integer, PortUsage> ports, Map<Integer, ListenerSpec> listeners) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.runtime.balancer;
 
 import io.scrimplb.app.certificates.CertificateFileWatcher;
+import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.config.Reload;
@@ -24,6 +25,7 @@ import io.scrimplb.app.store.Configuration;
 import io.scrimplb.app.store.ConfigurationRules;
 import io.scrimplb.app.store.Document;
 import io.scrimplb.app.store.DocumentKey;
+import io.scrimplb.app.store.StoreException;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,7 +50,7 @@ import java.util.stream.Stream;
 public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private final ListenDefaults listen;
-    /** From the start: automatic certificates cannot change without a restart. */
+    /** From the start: the key {@code acme} cannot change without a restart. */
     private final TlsConfig startedTls;
 
     private final ControlLoop control;
@@ -110,8 +112,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     /** Name of the listener that is always open; empty if this process serves no clients. */
     Optional<String> defaultListener() {
-        TlsConfig tls = loaded.config().loadBalancer().tls().withAcmeOf(startedTls);
-        return listen.open() ? Optional.of(Integer.toString(ConfigMapper.defaultPort(tls, listen))) : Optional.empty();
+        return listen.open()
+                ? Optional.of(Integer.toString(ConfigMapper.defaultPort(tls(), listen)))
+                : Optional.empty();
+    }
+
+    /** The settings for TLS that are in force, from the file and from {@code defaults/acme}. */
+    TlsConfig tls() {
+        return loaded.config().loadBalancer().tls().withAcmeOf(startedTls).with(shared());
     }
 
     /** The configuration file with environment and flags. */
@@ -125,10 +133,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     RegistryPolicy policy() {
+        return policy(shared());
+    }
+
+    private RegistryPolicy policy(SharedConfig shared) {
         Set<InetSocketAddress> own = new HashSet<>(ownAddresses.get());
         // A member that announced one of these ports would get the files without their filters.
         local.ports().forEach(port -> own.add(new InetSocketAddress(port)));
-        return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, documents.config());
+        return ConfigMapper.of(loaded.config().loadBalancer(), startedTls, listen, own, shared);
     }
 
     /** Passes the policy on again, because the addresses of this load balancer have changed. */
@@ -145,7 +157,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     /** The static backends, with a port for each directory and socket. */
     private List<StaticBackendConfig> servedBackends() {
-        List<StaticBackendConfig> all = staticBackendConfigs();
+        List<StaticBackendConfig> all = staticBackendConfigs(shared());
         Map<String, LocalTarget> targets = new HashMap<>();
         all.forEach(one -> one.local().ifPresent(target -> targets.put(one.name(), target)));
         Map<String, Integer> ports = local.serve(targets);
@@ -157,19 +169,17 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /** Those of the file, except where there is a document with the same name. */
-    private List<StaticBackendConfig> staticBackendConfigs() {
+    private List<StaticBackendConfig> staticBackendConfigs(SharedConfig shared) {
         Map<String, StaticBackendConfig> byName = new TreeMap<>();
         loaded.config().loadBalancer().staticBackends().forEach(backend -> byName.put(backend.name(), backend));
-        documents
-                .config()
-                .staticBackends()
+        shared.staticBackends()
                 .forEach(backend -> byName.merge(backend.name(), backend, StaticBackendConfig::replacedBy));
         return List.copyOf(byName.values());
     }
 
     /** Whether there are applications that no member announces. */
     boolean hasStaticBackends() {
-        return !staticBackendConfigs().isEmpty();
+        return !staticBackendConfigs(shared()).isEmpty();
     }
 
     /** Uses other documents. Never blocks. One call at a time. */
@@ -239,14 +249,15 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     @Override
-    public List<String> effects(Configuration current, Configuration candidate) {
+    public Effects effects(Configuration current, Configuration candidate) throws StoreException {
         synchronized (candidateLock) {
-            return new ChangeEffects(
-                            loaded.config().loadBalancer().defaults(),
-                            loaded.config().loadBalancer().logins(),
-                            control.status().registry())
-                    .of(read(current).config(), read(candidate).config());
+            return new DocumentPreview(loaded.config().loadBalancer(), control).of(side(current), side(candidate));
         }
+    }
+
+    private DocumentPreview.Side side(Configuration configuration) {
+        SharedConfig shared = read(configuration).config();
+        return new DocumentPreview.Side(policy(shared), staticBackends.preview(staticBackendConfigs(shared)));
     }
 
     private SharedConfigReader.Result read(Configuration all) {

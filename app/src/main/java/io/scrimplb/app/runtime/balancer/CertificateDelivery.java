@@ -1,21 +1,20 @@
 package io.scrimplb.app.runtime.balancer;
 
 import io.scrimplb.app.certificates.TlsMaterial;
-import io.scrimplb.app.edge.acme.AcmeService;
 import io.scrimplb.app.routing.control.ControlLoop;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 
 /** Passes certificates on to the control loop, and knows whether clients get them yet. Thread-safe. */
 final class CertificateDelivery {
     private final ControlLoop control;
-    private final @Nullable AcmeService acme;
+    private final Supplier<List<String>> acme;
     private volatile Future<?> latest = CompletableFuture.completedFuture(null);
 
-    /** @param acme null without automatic certificates */
-    CertificateDelivery(ControlLoop control, @Nullable AcmeService acme) {
+    /** @param acme why automatic certificates are not there yet */
+    CertificateDelivery(ControlLoop control, Supplier<List<String>> acme) {
         this.acme = acme;
         this.control = control;
     }
@@ -30,7 +29,7 @@ final class CertificateDelivery {
     /** Why clients do not get the certificates yet that this load balancer or another one has; empty if they do. */
     List<String> notReady() {
         // In this order, because fetched certificates are delivered before they count as fetched.
-        List<String> fetching = acme == null ? List.of() : acme.notReady();
+        List<String> fetching = acme.get();
         return fetching.isEmpty() && !isComplete() ? List.of("the certificates are not in use yet") : fetching;
     }
 

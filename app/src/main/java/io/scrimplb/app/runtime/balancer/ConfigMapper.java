@@ -1,6 +1,7 @@
 package io.scrimplb.app.runtime.balancer;
 
 import io.scrimplb.app.certificates.CertificateFile;
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.app.config.LoadBalancerConfig;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.TlsConfig;
@@ -22,7 +23,7 @@ final class ConfigMapper {
     private ConfigMapper() {}
 
     /**
-     * @param started TLS configuration at the start; automatic certificates cannot change without a restart
+     * @param started TLS configuration at the start; its key {@code acme} cannot change without a restart
      * @param own addresses of this load balancer that members must not announce
      * @param shared what operators changed at the admin address
      */
@@ -32,14 +33,15 @@ final class ConfigMapper {
             ListenDefaults listen,
             Set<InetSocketAddress> own,
             SharedConfig shared) {
-        TlsConfig tls = config.tls().withAcmeOf(started);
+        TlsConfig tls = config.tls().withAcmeOf(started).with(shared);
         ClaimPolicy claims = new ClaimPolicy(
                 config.allowedListenPorts(),
                 config.allowedDomains(),
                 defaultPort(tls, listen),
                 config.defaults().with(shared),
                 tls(tls, listen),
-                new ApplicationNames(shared.owners(), scaled(config)));
+                new ApplicationNames(shared.owners(), scaled(config)),
+                config.console().flatMap(ConsoleConfig::domain));
         RegistryPolicy.Forwarding forwarding = new RegistryPolicy.Forwarding(
                 listen.address(),
                 config.limits().toSpec(),

@@ -22,6 +22,7 @@ import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.Reload;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.StoreConfig;
+import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.edge.AuthFeature;
 import io.scrimplb.app.edge.DnsFeature;
 import io.scrimplb.app.edge.abuse.Bans;
@@ -95,6 +96,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -162,14 +164,11 @@ public final class LoadBalancer implements RunningRole {
 
         // ---- Certificates
 
-        AcmeService acme = settings.tls().acme().isEmpty()
-                ? null
-                : new AcmeService(
-                        AcmeSettings.of(settings.tls(), this::dnsChallenges), certificates, metrics, peers, clock);
-
-        Feature renewals = acme == null ? Feature.NONE : acme;
-        var uncovered =
-                new MissingCertificates(certificates, settings.tls().acme().isPresent(), clock);
+        var acme = new AutomaticCertificates(
+                this::tls,
+                tls -> new AcmeService(AcmeSettings.of(tls, this::dnsChallenges), certificates, metrics, peers, clock),
+                replacing);
+        var uncovered = new MissingCertificates(certificates, acme::isOn, clock);
 
         // ---- Bans and rate limits
         var bans = new Bans(proxy::ban, this::settings, peers, roster, files, Worker.named("bans"), System::nanoTime);
@@ -200,6 +199,7 @@ public final class LoadBalancer implements RunningRole {
         var gate = new ClientGate(proxy::accept, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
         var auth = new AuthFeature(
                 () -> new AuthContext(Worker::named, identity::accepted, metrics, bans::failedLogin, this::applyAgain));
+        var console = new ConsoleFeature(this::settings, access, auth, admin, this::adminSources, this::applyAgain);
         var updater = new ProxyUpdater(
                 proxy,
                 acme,
@@ -210,7 +210,7 @@ public final class LoadBalancer implements RunningRole {
                 cluster,
                 parents,
                 gate,
-                auth,
+                spec -> auth.bind(console.bind(spec)),
                 listen.open());
         this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
         conditions.useRollouts(() -> control.status().registry().applications());
@@ -249,14 +249,11 @@ public final class LoadBalancer implements RunningRole {
         var away = new AwayBackends(control, peers, savedBackends.codec(), Worker.named("away-backends"));
         var routing =
                 new Routing(control, proxy, config, certificates, savedBackends, own::toRestore, leases, cluster, gate);
-        var delivery = new CertificateDelivery(control, acme);
+        var delivery = new CertificateDelivery(control, acme::notReady);
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
         if (replacing) {
             readiness.replacesAnother();
-            if (acme != null) {
-                acme.replacesAnother();
-            }
         }
 
         // ---- The shared configuration
@@ -264,6 +261,8 @@ public final class LoadBalancer implements RunningRole {
                 ? new PostgresStore(settings.store(), state, config, peers, roster)
                 : new EmbeddedStore(state, config, peers, roster);
         store.listen(config::use);
+        store.listen(documents -> acme.changed());
+        store.listen(documents -> conditions.overrule(config.shared().withHealthCheck()));
 
         var events = new EventLog(clock);
         store.listen(new ConfigurationChanges(events));
@@ -305,12 +304,12 @@ public final class LoadBalancer implements RunningRole {
         all.addAll(own.features());
         all.addAll(List.of(bans, rates, Feature.onOpen(to -> to.addResources(BanResources.of(bans)))));
         all.addAll(monitoring.features(peers, requestLogs, events, clock));
-        all.addAll(List.of(auth, dns, virtualIp, orchestrator, routing, renewals));
+        all.addAll(List.of(auth, console, dns, virtualIp, orchestrator, routing, acme));
         all.add(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);
         }));
-        all.addAll(List.of(api(store, rollouts, leases, Optional.ofNullable(acme), uncovered), admin));
+        all.addAll(List.of(api(store, rollouts, leases, acme::service, uncovered), admin));
         List<Feature> starting = List.of(
                 // No client is accepted if one of their ports is in use.
                 admin,
@@ -333,7 +332,7 @@ public final class LoadBalancer implements RunningRole {
                 Feature.onLeave(dns::awaitResolvers),
                 tree,
                 // The others take over its orders while it still answers challenges.
-                renewals,
+                acme,
                 // The routes freeze before the cluster is left, or its backends would seem to be gone.
                 Features.OTHERS,
                 cluster,
@@ -354,6 +353,7 @@ public final class LoadBalancer implements RunningRole {
                 stateFiles,
                 Feature.onClose(proxy.handover()::closeUnused),
                 Feature.onClose(proxy::close),
+                console,
                 auth,
                 local,
                 hosted.local(),
@@ -367,7 +367,7 @@ public final class LoadBalancer implements RunningRole {
             ConfigStore store,
             RolloutService rollouts,
             LeaseService leases,
-            Optional<AcmeService> renewals,
+            Supplier<Optional<AcmeService>> renewals,
             MissingCertificates uncovered) {
         return Feature.onOpen(to -> {
             to.addResources(new ConfigResources(store, config, roster).resources());
@@ -458,6 +458,10 @@ public final class LoadBalancer implements RunningRole {
 
     private LoadBalancerConfig settings() {
         return config.loaded().config().loadBalancer();
+    }
+
+    private TlsConfig tls() {
+        return config.tls();
     }
 
     private Duration drainTime() {

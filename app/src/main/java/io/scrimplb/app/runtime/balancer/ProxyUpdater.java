@@ -1,8 +1,6 @@
 package io.scrimplb.app.runtime.balancer;
 
 import io.scrimplb.app.certificates.MissingCertificates;
-import io.scrimplb.app.edge.AuthFeature;
-import io.scrimplb.app.edge.acme.AcmeService;
 import io.scrimplb.app.feature.metrics.Metrics;
 import io.scrimplb.app.monitoring.metrics.ClusterMetrics;
 import io.scrimplb.app.process.jvm.MemoryPlan;
@@ -21,18 +19,19 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Passes the results of the control loop on to the proxy and to everything else that depends on them.
  *
- * @param acme null without automatic certificates
+ * @param filters makes the filters of a spec work that need more than the proxy has, such as logins
  * @param parents null unless this load balancer is a child in a tree
  * @param listens false if the proxy only checks the endpoints
  */
 record ProxyUpdater(
         ProxyEngine proxy,
-        @Nullable AcmeService acme,
+        AutomaticCertificates acme,
         Metrics metrics,
         MemberConditions conditions,
         MissingCertificates missingCertificates,
@@ -40,7 +39,7 @@ record ProxyUpdater(
         ClusterMembership cluster,
         @Nullable Parents parents,
         ClientGate gate,
-        AuthFeature auth,
+        UnaryOperator<ProxySpec> filters,
         boolean listens)
         implements ControlOutput {
     /** Timeout for checking an endpoint of an away backend. Enough for a lost packet, which is sent again after 1 s. */
@@ -48,11 +47,9 @@ record ProxyUpdater(
 
     @Override
     public List<SpecProblem> apply(ProxySpec spec) {
-        ProxySpec used = listens ? auth.bind(spec) : withoutListeners(auth.bind(spec));
+        ProxySpec used = listens ? filters.apply(spec) : withoutListeners(filters.apply(spec));
         List<SpecProblem> problems = parents == null ? proxy.apply(used) : parents.apply(used);
-        if (acme != null) {
-            acme.applied(AcmeService.answered(spec, problems));
-        }
+        acme.applied(spec, problems);
         return problems;
     }
 
@@ -91,9 +88,7 @@ record ProxyUpdater(
 
     @Override
     public void certificateHosts(Map<String, Claims> hosts) {
-        if (acme != null) {
-            acme.held(hosts);
-        }
+        acme.held(hosts);
         missingCertificates.hosts(hosts.keySet());
     }
 

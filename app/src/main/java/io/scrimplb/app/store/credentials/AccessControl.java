@@ -1,6 +1,7 @@
 package io.scrimplb.app.store.credentials;
 
 import io.scrimplb.app.config.ClusterConfig;
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.app.config.TokenFlags;
 import io.scrimplb.app.feature.Feature;
 import io.scrimplb.app.feature.FeatureContext;
@@ -34,6 +35,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -118,6 +120,12 @@ public final class AccessControl implements Feature, ApiTokens {
         });
     }
 
+    /** @param rules as {@link ConsoleConfig#sessionTime}, by the present configuration; must not block */
+    public ConsoleSessions sessions(Function<String, Optional<Duration>> rules) {
+        directory.useRules(rules);
+        return new ConsoleSessions(store, this);
+    }
+
     public CredentialDirectory directory() {
         return directory;
     }
@@ -200,6 +208,9 @@ public final class AccessControl implements Feature, ApiTokens {
     /** The same for a token of the admin API. */
     public CompletableFuture<Optional<Replication>> register(ApiTokens.Signed signed) {
         ApiToken token = signed.token();
+        if (token.isOfSession()) {
+            throw new IllegalArgumentException("that is the token of a session, which is listed while it lasts");
+        }
         return register(
                 signed.credential(),
                 Kind.API_TOKEN,
@@ -225,6 +236,11 @@ public final class AccessControl implements Feature, ApiTokens {
     /** Lists a token at its first use. */
     @Override
     public Optional<Access> access(Signed signed) {
+        if (signed.token().isOfSession()) {
+            return table.find(signed.credential().id())
+                    .filter(directory::isLive)
+                    .map(line -> signed.token().access());
+        }
         if (!directory.isValid(signed.credential())) {
             return Optional.empty();
         }
@@ -254,7 +270,7 @@ public final class AccessControl implements Feature, ApiTokens {
         return new IssuedCredential(id, kind, name, role, claims, secret().fingerprint(), "", store.now(), expires);
     }
 
-    private ClusterSecret secret() {
+    ClusterSecret secret() {
         if (isRevoked()) {
             throw new RefusedException(REVOKED);
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.store.credentials;
 
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.app.config.schema.QuotedText;
 import io.scrimplb.app.feature.cluster.ClusterIdentity;
 import io.scrimplb.app.feature.cluster.Enrollment;
@@ -12,12 +13,14 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.TrustPort;
 import io.scrimplb.membership.trust.ClusterSecret;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -33,6 +36,9 @@ public final class CredentialDirectory {
     private final ClusterIdentity identity;
     private final Supplier<Membership> cluster;
 
+    /** How long the sessions of a rule last; empty if there is no such rule. */
+    private volatile Function<String, Optional<Duration>> rules = rule -> Optional.empty();
+
     CredentialDirectory(CredentialStore store, ClusterIdentity identity, Supplier<Membership> cluster) {
         this.store = store;
         this.table = store.table();
@@ -47,6 +53,25 @@ public final class CredentialDirectory {
                         || (isOf(identity.secrets(), credential.authority()) && table.lists(credential.id())));
     }
 
+    void useRules(Function<String, Optional<Duration>> present) {
+        rules = present;
+    }
+
+    /** How long the sessions of a rule last; empty if the configuration does not have it. */
+    Optional<Duration> sessionTime(String rule) {
+        return rule.isEmpty() ? Optional.of(ConsoleConfig.SESSION_TIME) : rules.apply(rule);
+    }
+
+    /** Whether a line is a ticket that can be used, or a session that goes on. */
+    boolean isLive(IssuedCredential one) {
+        return (one.kind() == Kind.SESSION
+                        || (one.kind() == Kind.TICKET
+                                && table.machinesOf(one.id()).isEmpty()))
+                && !one.isExpired(store.now())
+                && isValid(new CredentialRef(one.id(), one.authority()))
+                && sessionTime(one.rule()).isPresent();
+    }
+
     static boolean isOf(List<ClusterSecret> secrets, String authority) {
         return secrets.stream().anyMatch(secret -> secret.fingerprint().equals(authority));
     }
@@ -55,7 +80,7 @@ public final class CredentialDirectory {
         return table.all().stream().filter(one -> isValid(new CredentialRef(one.credential(), one.authority())));
     }
 
-    /** The invitations that can still be used, and the tokens that are valid or with which machines have enrolled. The oldest first. */
+    /** The invitations and tickets that can still be used, the sessions, and the tokens that are valid or with which machines have enrolled. The oldest first. */
     public List<IssuedCredential> tokens() {
         Instant now = store.now();
         return valid().filter(one -> switch (one.kind()) {
@@ -64,6 +89,7 @@ public final class CredentialDirectory {
                     case JOIN_TOKEN ->
                         !one.isExpired(now) || !table.machinesOf(one.id()).isEmpty();
                     case API_TOKEN -> !one.isExpired(now);
+                    case TICKET, SESSION -> isLive(one);
                     default -> false;
                 })
                 .toList();

@@ -18,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BinaryOperator;
+import java.util.function.Predicate;
 
 /**
  * The credentials that a load balancer knows, and the ids that are revoked. Both only grow, except for what has long expired, so merging
@@ -29,6 +30,9 @@ final class CredentialTable {
 
     /** An expired line stays for so long, so that a refusal can name its cause. */
     static final Duration KEEP_EXPIRED = Duration.ofDays(7);
+
+    /** The same for tickets and sessions. Longer than a ticket lasts, so that no session is forgotten before its ticket has expired. */
+    static final Duration KEEP_SESSIONS = Duration.ofHours(1);
 
     /** A part of a table, or all of it: a message, and the content of the file. */
     record Change(List<IssuedCredential> issued, Set<String> revoked) {
@@ -61,11 +65,12 @@ final class CredentialTable {
     /** @return whether anything has changed */
     boolean merge(Change change, Instant now) {
         long before = digest();
-        Instant limit = now.minus(KEEP_EXPIRED);
-        entries.values().removeIf(one -> one.isExpired(limit));
+        Predicate<IssuedCredential> old =
+                one -> one.isExpired(now.minus(one.isOfConsole() ? KEEP_SESSIONS : KEEP_EXPIRED));
+        entries.values().removeIf(old);
         change.revoked().stream().filter(CredentialRef::isId).forEach(revoked::add);
         for (IssuedCredential one : change.issued()) {
-            if (!one.isExpired(limit) && (entries.containsKey(one.id()) || entries.size() < 2 * MAX_ENTRIES)) {
+            if (!old.test(one) && (entries.containsKey(one.id()) || entries.size() < 2 * MAX_ENTRIES)) {
                 entries.merge(one.id(), one, BinaryOperator.maxBy(IssuedCredential.PRECEDENCE));
             }
         }
@@ -73,7 +78,7 @@ final class CredentialTable {
         return digest() != before;
     }
 
-    /** Load balancers that could not reach each other may have accepted one invitation twice. The first machine stays. */
+    /** Load balancers that could not reach each other may have accepted one invitation or ticket twice. The first use stays. */
     private void revokeSecondUses() {
         Set<String> used = new HashSet<>();
         all().stream()
@@ -81,6 +86,9 @@ final class CredentialTable {
                         && !one.parent().isEmpty())
                 .filter(machine -> !used.add(machine.parent()) || revoked.contains(machine.parent()))
                 .forEach(machine -> revoked.add(machine.id()));
+        all().stream()
+                .filter(one -> one.isOfConsole() && !one.parent().isEmpty() && !used.add(one.parent()))
+                .forEach(session -> entries.put(session.id(), session.ended()));
     }
 
     Optional<IssuedCredential> find(String id) {
@@ -94,7 +102,7 @@ final class CredentialTable {
                 .toList();
     }
 
-    /** The machines that have enrolled with an invitation or a token. */
+    /** The machines that have enrolled with an invitation or a token, or the sessions of a ticket. */
     List<IssuedCredential> machinesOf(String id) {
         return entries.values().stream().filter(one -> one.parent().equals(id)).toList();
     }
@@ -104,8 +112,9 @@ final class CredentialTable {
         return entries.containsKey(credential) || !machinesOf(credential).isEmpty();
     }
 
+    /** Tickets and sessions have limits of their own. */
     boolean isFull() {
-        return entries.size() >= MAX_ENTRIES;
+        return entries.values().stream().filter(one -> !one.isOfConsole()).count() >= MAX_ENTRIES;
     }
 
     boolean isRevoked(String id) {
@@ -122,7 +131,10 @@ final class CredentialTable {
         for (IssuedCredential one : entries.values()) {
             sum += hash(one.id())
                     ^ Objects.hash(
-                            one.created().toEpochMilli(), one.expires().map(Instant::getEpochSecond), one.name());
+                            one.created().toEpochMilli(),
+                            one.expires().map(Instant::getEpochSecond),
+                            one.name(),
+                            one.kind().name());
         }
         for (String id : revoked) {
             sum += Long.reverse(hash(id));

@@ -80,7 +80,8 @@ final class EnrollmentService {
             case INVITATION, JOIN_TOKEN -> enroll(shown, request);
             case TOKEN_MACHINE -> renew(shown);
             case MACHINE, PROCESS -> shown;
-            case API_TOKEN -> throw new RefusedException("a token for the admin API lets no machine in");
+            case API_TOKEN, TICKET, SESSION, ENDED_SESSION ->
+                throw new RefusedException("a token for the admin API lets no machine in");
         };
         if (table.find(machine.id()).isEmpty()) {
             checkRoom(machine);
@@ -204,7 +205,7 @@ final class EnrollmentService {
     private static String noun(IssuedCredential one) {
         return switch (one.kind()) {
             case INVITATION -> "the invitation";
-            case JOIN_TOKEN, TOKEN_MACHINE, API_TOKEN -> "the token";
+            case JOIN_TOKEN, TOKEN_MACHINE, API_TOKEN, TICKET, SESSION, ENDED_SESSION -> "the token";
             case MACHINE, PROCESS -> "the credential of this machine";
         };
     }

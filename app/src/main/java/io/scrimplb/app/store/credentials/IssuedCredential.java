@@ -2,6 +2,7 @@ package io.scrimplb.app.store.credentials;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.Role;
@@ -20,8 +21,9 @@ import java.util.Optional;
  * @param name for people; may be empty, and need not be unique
  * @param role {@value #BACKEND}, {@value #LOAD_BALANCER}, or that of a token for the admin API
  * @param authority fingerprint of the secret under which it was issued
- * @param parent id of the invitation or token with which a machine has enrolled; else empty
+ * @param parent id of the invitation or token with which a machine has enrolled, or of the ticket of a session; else empty
  * @param expires empty if it does not
+ * @param rule of a ticket or session, as in {@link ConsoleConfig.User}; else empty
  */
 public record IssuedCredential(
         String id,
@@ -32,14 +34,15 @@ public record IssuedCredential(
         String authority,
         String parent,
         Instant created,
-        Optional<Instant> expires) {
-
+        Optional<Instant> expires,
+        String rule) {
     public static final String BACKEND = "backend";
     public static final String LOAD_BALANCER = "lb";
 
-    /** Of two lines with the same id, the greater one counts: a renewal, else the first that was made. */
+    /** Of two lines with the same id, the greater one counts: a renewal, else the end of a session, else the first that was made. */
     static final Comparator<IssuedCredential> PRECEDENCE = Comparator.comparing(
                     (IssuedCredential one) -> one.expires().orElse(Instant.MAX))
+            .thenComparing(one -> one.kind() == Kind.ENDED_SESSION)
             .thenComparing(IssuedCredential::created, Comparator.reverseOrder())
             .thenComparing(IssuedCredential::name);
 
@@ -54,7 +57,13 @@ public record IssuedCredential(
         /** A backend that has enrolled with a join token. It is revoked with that token, and expires unless it renews. */
         TOKEN_MACHINE,
         /** The process of a backend with the secret, which may fetch the new one for a short time after a rotation. */
-        PROCESS
+        PROCESS,
+        /** Begins one session in the console. */
+        TICKET,
+        /** Its token counts only while this line is there. */
+        SESSION,
+        /** Unlike a revocation, which stays for ever, it is forgotten when it has expired. */
+        ENDED_SESSION
     }
 
     public IssuedCredential {
@@ -64,6 +73,30 @@ public record IssuedCredential(
         }
         created = created.truncatedTo(ChronoUnit.MILLIS);
         expires = expires.map(end -> end.truncatedTo(ChronoUnit.SECONDS));
+    }
+
+    /** One that depends on no rule. */
+    public IssuedCredential(
+            String id,
+            Kind kind,
+            String name,
+            String role,
+            Claims claims,
+            String authority,
+            String parent,
+            Instant created,
+            Optional<Instant> expires) {
+        this(id, kind, name, role, claims, authority, parent, created, expires, "");
+    }
+
+    /** Whether it is a ticket or a session. */
+    boolean isOfConsole() {
+        return kind == Kind.TICKET || kind == Kind.SESSION || kind == Kind.ENDED_SESSION;
+    }
+
+    IssuedCredential ended() {
+        return new IssuedCredential(
+                id, Kind.ENDED_SESSION, name, role, claims, authority, parent, created, expires, rule);
     }
 
     public static String label(Role role) {
@@ -102,6 +135,9 @@ public record IssuedCredential(
         json.put("id", id).put("kind", kind.name()).put("name", name).put("role", role);
         json.put("authority", authority).put("parent", parent).put("created", created.toString());
         expires.ifPresent(end -> json.put("expires", end.toString()));
+        if (!rule.isEmpty()) {
+            json.put("rule", rule);
+        }
         ClaimsJson.write(claims, json.putObject("claims"));
     }
 
@@ -119,6 +155,7 @@ public record IssuedCredential(
                 json.path("authority").asText(),
                 json.path("parent").asText(),
                 Instant.parse(json.path("created").asText()),
-                Optional.ofNullable(json.get("expires")).map(end -> Instant.parse(end.asText())));
+                Optional.ofNullable(json.get("expires")).map(end -> Instant.parse(end.asText())),
+                json.path("rule").asText());
     }
 }

@@ -3,7 +3,7 @@ package io.scrimplb.app.edge.auth;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.AuthSpec;
-import io.scrimplb.app.edge.auth.PasswordChecks.Verdict;
+import io.scrimplb.app.edge.auth.Passwords.Verdict;
 import io.scrimplb.app.feature.metrics.Metrics;
 import io.scrimplb.app.process.ManualWorker;
 import io.scrimplb.seed.io.IpLiteral;

@@ -4,10 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.StartException;
 import io.scrimplb.membership.Announcement;
-import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Placement;
@@ -93,7 +93,7 @@ class MovingMembershipTest {
         public void progress(String backendId, DrainProgress progress) {}
 
         @Override
-        public void inquire(String loadBalancerId, long number, Application application) {}
+        public void inquire(String loadBalancerId, Inquiry inquiry) {}
 
         @Override
         public void answer(String memberId, Placement placement) {}

@@ -31,7 +31,9 @@ final class ChangeEffectsTest {
     }
 
     private List<String> effects(SharedConfig before, SharedConfig after) {
-        return new ChangeEffects(ApplicationDefaults.BUILT_IN, List.of(), cluster.registry.status()).of(before, after);
+        return new ChangeEffects(ApplicationDefaults.BUILT_IN, List.of(), cluster.registry.status())
+                .of(before, after)
+                .lines();
     }
 
     private List<String> effects(String... keysAndTexts) {

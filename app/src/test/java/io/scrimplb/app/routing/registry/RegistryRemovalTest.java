@@ -10,6 +10,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.Placement;
@@ -164,10 +165,16 @@ class RegistryRemovalTest {
         var before = cluster.registry.spec();
 
         Placement foreign = cluster.registry
-                .placement(cluster.member("tenant"), 1, http("mine", "a.test"), port -> true)
+                .placement(
+                        cluster.member("tenant"),
+                        new Inquiry(1, Inquiry.Question.ADDING, http("mine", "a.test")),
+                        port -> true)
                 .orElseThrow();
         Placement sameName = cluster.registry
-                .placement(cluster.member("tenant"), 2, http("site", "b.test"), port -> true)
+                .placement(
+                        cluster.member("tenant"),
+                        new Inquiry(2, Inquiry.Question.ADDING, http("site", "b.test")),
+                        port -> true)
                 .orElseThrow();
 
         assertThat(foreign.state()).isEqualTo(Placement.State.REFUSED);

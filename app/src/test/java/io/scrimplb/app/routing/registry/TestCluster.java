@@ -283,7 +283,8 @@ public final class TestCluster {
                 DEFAULT_PORT,
                 ApplicationDefaults.BUILT_IN.with(config),
                 ListenerTlsPolicy.OFF,
-                new ApplicationNames(config.owners(), scaled));
+                new ApplicationNames(config.owners(), scaled),
+                Optional.empty());
         return new RegistryPolicy(claims, plain.retention(), plain.forwarding(), Set.of(), config);
     }
 

@@ -180,15 +180,16 @@ final class ActiveConfigTest {
     }
 
     @Test
-    void theEffectsOfAChangeAreToldBeforeIt() {
+    void theEffectsOfAChangeAreToldBeforeIt() throws Exception {
         await().until(() -> control.status().registry().hasEndpoints());
 
         assertThat(config.effects(
-                        Configuration.EMPTY,
-                        with(
                                 Configuration.EMPTY,
-                                "applications/legacy",
-                                "{'endpoints':{'10.0.0.7:1':{'state':'disabled'}}}")))
+                                with(
+                                        Configuration.EMPTY,
+                                        "applications/legacy",
+                                        "{'endpoints':{'10.0.0.7:1':{'state':'disabled'}}}"))
+                        .takesAway())
                 .first()
                 .isEqualTo("legacy has no endpoint left, so its clients get 503");
     }

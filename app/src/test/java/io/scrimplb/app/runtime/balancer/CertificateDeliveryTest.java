@@ -33,7 +33,7 @@ class CertificateDeliveryTest {
                 ControlLoop.Timing.defaults(),
                 Clock.systemUTC())) {
             control.start(TestCluster.policy(List.of()), List.of(), List.of(), List.of(), TestCluster.NO_CERTIFICATES);
-            CertificateDelivery delivery = new CertificateDelivery(control, null);
+            CertificateDelivery delivery = new CertificateDelivery(control, List::of);
             assertThat(delivery.isComplete()).isTrue();
 
             delivery.deliver(new TlsMaterial(

@@ -84,8 +84,7 @@ public record User(String subject, String email, String name, List<String> group
 
     boolean fitsAddress(AuthSpec rule) {
         for (String wanted : rule.emails()) {
-            if (wanted.equals(AuthSpec.EVERYBODY)
-                    || (wanted.startsWith("@") ? email.endsWith(wanted) : email.equals(wanted))) {
+            if (AuthSpec.coversEmail(wanted, email)) {
                 return true;
             }
         }

@@ -96,6 +96,16 @@ components:
         The admin-token, or a token that 'scrimp token create' printed. Not needed on a loopback address without an
         admin-token, unless a proxy has forwarded the request, and not at the Unix socket. x-role names the role that a request needs; an operator may do everything.
   parameters:
+    DryRun:
+      name: dry-run
+      in: query
+      description: Check the change and show its effect, but do not save it
+      schema: {type: boolean}
+    Confirm:
+      name: confirm
+      in: query
+      description: Make the change although it needs a confirmation. Without this, such a change gets 409
+      schema: {type: boolean}
     DrainedApplication:
       name: app
       in: query
@@ -131,6 +141,11 @@ components:
               unanswered: {$ref: "#/components/schemas/Names"}
               unreachable: {$ref: "#/components/schemas/Names"}
   schemas:
+    Effects: {type: array, items: {type: string}, description: "What a change does, in lines for people"}
+    TakesAway: {type: array, items: {type: string}, description: The effects that take something from clients or expose something}
+    NeedsConfirmation:
+      type: boolean
+      description: Whether it takes a live route from another application, or hands a protected one to an application without that protection
     Names:
       type: array
       items: {type: string}

@@ -33,6 +33,8 @@ paths:
           in: query
           description: Time until the announcement ends unless it is repeated, 5s to 1h
           schema: {type: string, default: 60s}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         description: An application as in backend-config.applications, and its address
@@ -49,7 +51,7 @@ paths:
             example: {application-port: 8081, domains: [blog.example.com]}
       responses:
         "200":
-          description: Clients reach the application
+          description: Clients reach the application. A dry run has only message and the effects
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Announcement"}
@@ -85,6 +87,9 @@ components:
         message: {type: string, description: "Where it is served, or why not"}
         served-at: {type: array, items: {type: string}, description: "URLs; * stands for any host name"}
         problems: {type: array, items: {type: string}}
+        effects: {$ref: "#/components/schemas/Effects"}
+        takes-away: {$ref: "#/components/schemas/TakesAway"}
+        needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}
         announced-by: {type: string}
         lease-seconds: {type: integer}
         left-seconds: {type: integer}

@@ -65,6 +65,7 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         content:
@@ -84,6 +85,7 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         content:
@@ -102,6 +104,7 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -122,6 +125,7 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -196,6 +200,7 @@ paths:
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/Comment"}
         - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       responses:
         "200": {$ref: "#/components/responses/Change"}
         "202": {$ref: "#/components/responses/Change"}
@@ -291,11 +296,6 @@ components:
       in: query
       description: Filters that the document may lose, such as allow,headers
       schema: {type: string}
-    DryRun:
-      name: dry-run
-      in: query
-      description: Check the change and show its effect, but do not save it
-      schema: {type: boolean}
   responses:
     Change:
       description: Where the change is saved, or with dry-run what it would do. 202 if it is provisional
@@ -305,11 +305,13 @@ components:
         application/json:
           schema:
             type: object
-            required: [message, effects]
+            required: [message, effects, takes-away]
             properties:
               message: {type: string, description: "Such as 'saved on 2 of 3: lb-b is away'"}
               provisional: {type: boolean, description: Whether no majority of the known load balancers has confirmed it}
-              effects: {$ref: "#/components/schemas/Names"}
+              effects: {$ref: "#/components/schemas/Effects"}
+              takes-away: {$ref: "#/components/schemas/TakesAway"}
+              needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}
               saved-on: {$ref: "#/components/schemas/Names"}
               missing:
                 type: object

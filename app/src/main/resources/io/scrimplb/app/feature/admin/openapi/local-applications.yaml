@@ -1,7 +1,31 @@
 paths:
   /api/v1/local-applications:
+    get:
+      summary: The applications that scrimp add has added to this machine
+      responses:
+        "200":
+          description: By name
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [applications]
+                properties:
+                  applications:
+                    type: array
+                    items:
+                      type: object
+                      required: [name, application]
+                      properties:
+                        name: {type: string}
+                        application: {type: string, description: As the value of --app}
     post:
-      summary: Add an application of this machine for good, as scrimp add does. Needs the Unix socket, or for a port the admin-token
+      summary: >-
+        Add an application of this machine for good, as scrimp add does, or replace the added one of that name.
+        Needs the Unix socket, or for a port the admin-token or an operator's session
+      parameters:
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       requestBody:
         required: true
         content:
@@ -13,22 +37,32 @@ paths:
                 application: {type: string, description: As the value of --app}
             example: {application: "wiki=8082,example.com/wiki"}
       responses:
-        "200":
-          description: It is saved and served
-          content:
-            application/json:
-              schema:
-                type: object
-                required: [urls, notes]
-                properties:
-                  urls: {type: array, items: {type: string}, description: Where clients reach it}
-                  notes: {type: array, items: {type: string}}
+        "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/local-applications/{name}:
     delete:
       summary: Remove such an application. 409 if a file or a flag defines it
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/Confirm"}
       responses:
-        "200": {$ref: "#/components/responses/Text"}
+        "200": {$ref: "#/components/responses/LocalChange"}
         default: {$ref: "#/components/responses/Error"}
+components:
+  responses:
+    LocalChange:
+      description: It is saved and in force, or with dry-run what it would do
+      content:
+        application/json:
+          schema:
+            type: object
+            required: [effects, takes-away]
+            properties:
+              message: {type: string}
+              urls: {type: array, items: {type: string}, description: Where clients reach an application that was added}
+              notes: {type: array, items: {type: string}}
+              replaces: {type: string, description: The application that had this name}
+              effects: {$ref: "#/components/schemas/Effects"}
+              takes-away: {$ref: "#/components/schemas/TakesAway"}
+              needs-confirmation: {$ref: "#/components/schemas/NeedsConfirmation"}

@@ -44,7 +44,7 @@ paths:
                       properties:
                         id: {type: string}
                         name: {type: string}
-                        kind: {enum: [invitation, token]}
+                        kind: {enum: [invitation, token, link, session]}
                         role: {enum: [lb, backend, operator, viewer, announcer]}
                         expires: {type: string, format: date-time}
                         limits: {$ref: "#/components/schemas/CredentialLimits"}
@@ -65,7 +65,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/invitations:
     post:
-      summary: Makes an invitation for one machine. Needs the admin-token or the Unix socket
+      summary: Makes an invitation for one machine. Needs the admin-token, the Unix socket, or an operator's session
       requestBody:
         content:
           application/json:
@@ -121,6 +121,8 @@ components:
               saved-on: {type: array, items: {type: string}}
               missing: {type: object, additionalProperties: {type: string}}
               invitation: {type: string, description: A new invitation}
+              command: {type: string, description: What to run on the other machine}
+              expires: {type: string, format: date-time, description: Of that invitation}
               id: {type: string, description: Of that invitation}
               hosts: {type: array, items: {type: string}, description: The addresses in that invitation}
               revoked: {type: string, description: The names of what was revoked}

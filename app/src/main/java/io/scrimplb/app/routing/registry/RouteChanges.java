@@ -1,0 +1,239 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.app.config.AuthSpec;
+import io.scrimplb.app.config.ConsoleConfig;
+import io.scrimplb.app.config.Effects;
+import io.scrimplb.app.routing.registry.RouteLookup.Target;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RespondSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.net.InetSocketAddress;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Compares two specs as their clients see them: who answers where, and behind which protection. It knows none of the rules by which the
+ * registry has made them, so it also finds a longer path that hides a shorter one, and what falls to a wildcard.
+ */
+public final class RouteChanges {
+    /** Further lines are only counted. */
+    public static final int MAX_LINES = 100;
+
+    /** The same for the places or applications in one line. */
+    private static final int MAX_LISTED = 20;
+
+    /** A sentence with a list in its middle. */
+    private record Sentence(String start, String end) {}
+
+    private final RouteLookup oldRoutes;
+    private final RouteLookup newRoutes;
+    private final Map<String, UpstreamSpec> before = new TreeMap<>();
+    private final Map<String, UpstreamSpec> after = new TreeMap<>();
+    private final Set<String> changed;
+    private final Map<Sentence, Set<String>> toConfirm = new LinkedHashMap<>();
+    private final Map<Sentence, Set<String>> losses = new LinkedHashMap<>();
+    private final Map<Sentence, Set<String>> gains = new LinkedHashMap<>();
+
+    private RouteChanges(ProxySpec old, ProxySpec next, Set<String> changed) {
+        this.oldRoutes = new RouteLookup(old);
+        this.newRoutes = new RouteLookup(next);
+        this.changed = changed;
+        old.upstreams().forEach(one -> before.put(one.name(), one));
+        next.upstreams().forEach(one -> after.put(one.name(), one));
+    }
+
+    /** @param changed the applications that the change is about. What they lose needs no confirmation */
+    static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
+        RouteChanges changes = new RouteChanges(old, next, changed);
+        Stream.concat(changes.oldRoutes.ports().stream(), changes.newRoutes.ports().stream())
+                .distinct()
+                .sorted()
+                .forEach(changes::comparePort);
+        changes.before.values().forEach(changes::compareApplication);
+        return new Effects(
+                Effects.limited(
+                        Stream.concat(lines(changes.toConfirm), lines(changes.losses))
+                                .toList(),
+                        MAX_LINES),
+                Effects.limited(lines(changes.gains).toList(), MAX_LISTED),
+                !changes.toConfirm.isEmpty());
+    }
+
+    private void comparePort(int port) {
+        Set<String> hosts = new TreeSet<>(oldRoutes.hosts(port));
+        hosts.addAll(newRoutes.hosts(port));
+        hosts.removeIf(host -> oldRoutes.isSameAt(newRoutes, port, host));
+        for (String host : hosts) {
+            Stream.concat(oldRoutes.paths(port, host), newRoutes.paths(port, host))
+                    .distinct()
+                    .sorted()
+                    .forEach(path -> compare(oldRoutes.find(port, host, path), newRoutes.find(port, host, path)));
+        }
+    }
+
+    private void compare(Optional<Target> old, Optional<Target> next) {
+        if (old.isPresent()
+                && next.isPresent()
+                && isSame(old.get().application(), next.get().application())) {
+            if (!old.get().url().equals(next.get().url())) {
+                add(
+                        next.get().url().startsWith("http:") ? losses : gains,
+                        called(next.get()) + " is served at ",
+                        next.get().url(),
+                        "");
+            }
+        } else if (old.filter(target -> isLive(before.get(target.application())))
+                .isPresent()) {
+            lose(old.get(), next);
+        } else {
+            next.ifPresent(target -> add(gains, called(target) + " is served at ", target.url(), ""));
+        }
+    }
+
+    private void lose(Target old, Optional<Target> next) {
+        String loser = called(old);
+        boolean taken = !changed.contains(old.application()) && !old.byDefault();
+        if (next.isEmpty()) {
+            add(taken ? toConfirm : losses, loser + " is no longer served at ", old.url(), "");
+            return;
+        }
+        Set<String> dropped = kinds(before.get(old.application()));
+        dropped.removeAll(kinds(after.get(next.get().application())));
+        boolean exposes = !dropped.isEmpty() && !old.byDefault();
+        add(
+                taken || exposes ? toConfirm : losses,
+                loser + " loses ",
+                old.url(),
+                " to " + called(next.get()) + (exposes ? ", which lacks its " + String.join(" and ", dropped) : ""));
+    }
+
+    /** A tenant's application gets another name when an operator makes it the owner of that name. */
+    private boolean isSame(String old, String next) {
+        return old.equals(next)
+                || (UpstreamSpec.localName(old).equals(UpstreamSpec.localName(next))
+                        && !Collections.disjoint(addresses(before.get(old)), addresses(after.get(next))));
+    }
+
+    private static Set<InetSocketAddress> addresses(@Nullable UpstreamSpec upstream) {
+        return upstream == null
+                ? Set.of()
+                : upstream.endpoints().stream().map(EndpointSpec::address).collect(Collectors.toSet());
+    }
+
+    private static boolean isLive(@Nullable UpstreamSpec upstream) {
+        return upstream != null
+                && (!upstream.endpoints().isEmpty()
+                        || upstream.name().equals(ConsoleConfig.UPSTREAM)
+                        || upstream.filters().stream()
+                                .anyMatch(filter -> filter instanceof RespondSpec respond && respond.status() < 500));
+    }
+
+    private static String called(Target target) {
+        return target.application().equals(ConsoleConfig.UPSTREAM) ? "the console" : target.application();
+    }
+
+    private void compareApplication(UpstreamSpec old) {
+        UpstreamSpec next = after.get(old.name());
+        if (next == null) {
+            return;
+        }
+        if (isLive(old) && !isLive(next)) {
+            add(losses, old.name(), "", " has no endpoint left, so its clients get 503");
+        }
+        for (FilterSpec filter : old.filters()) {
+            kind(filter)
+                    .filter(kind -> next.filters().stream().noneMatch(other -> keeps(other, filter)))
+                    .ifPresent(kind -> add(
+                            losses,
+                            "the " + kind + " of ",
+                            old.name(),
+                            kinds(next).contains(kind)
+                                    ? " changes, and may let in requests that it refuses now"
+                                    : " is removed"));
+        }
+    }
+
+    /** What people call a filter that keeps clients out. */
+    private static Optional<String> kind(FilterSpec any) {
+        FilterSpec filter = any.unconditional();
+        if (filter instanceof AuthSpec auth) {
+            return Optional.of(auth.login().isEmpty() ? "password" : "login");
+        }
+        if (filter instanceof RespondSpec respond) {
+            return Optional.of("closed path")
+                    .filter(closed -> respond.status() >= 400 && any instanceof ConditionalSpec);
+        }
+        if (filter instanceof ClientCertificateSpec) {
+            return Optional.of("client certificate");
+        }
+        return Optional.ofNullable(filter instanceof AllowSpec ? "allow" : filter instanceof DenySpec ? "deny" : null)
+                .map(key -> key + " list");
+    }
+
+    private static Set<String> kinds(@Nullable UpstreamSpec upstream) {
+        Set<String> kinds = new TreeSet<>();
+        if (upstream != null) {
+            upstream.filters().forEach(filter -> kind(filter).ifPresent(kinds::add));
+        }
+        return kinds;
+    }
+
+    /** Whether a new filter surely refuses what an old one did. Other users and passwords do not count. */
+    private static boolean keeps(FilterSpec next, FilterSpec old) {
+        boolean sameRequests = !(next instanceof ConditionalSpec)
+                || next.map(filter -> old.unconditional()).equals(old);
+        if (!sameRequests || !kind(next).equals(kind(old))) {
+            return false;
+        }
+        FilterSpec was = old.unconditional();
+        FilterSpec now = next.unconditional();
+        if (was instanceof AllowSpec allowed && now instanceof AllowSpec narrower) {
+            return allowed.networks().containsAll(narrower.networks());
+        }
+        if (was instanceof DenySpec denied && now instanceof DenySpec wider) {
+            return wider.networks().containsAll(denied.networks());
+        }
+        if (was instanceof AuthSpec rule && now instanceof AuthSpec other) {
+            return rule.login().equals(other.login())
+                    && narrows(other.emails(), rule.emails())
+                    && narrows(other.groups(), rule.groups());
+        }
+        return was instanceof RespondSpec || was.equals(now);
+    }
+
+    /** An empty list allows all. */
+    private static boolean narrows(List<String> next, List<String> old) {
+        return old.isEmpty() || (!next.isEmpty() && old.containsAll(next));
+    }
+
+    private static void add(Map<Sentence, Set<String>> to, String start, String item, String end) {
+        to.computeIfAbsent(new Sentence(start, end), first -> new LinkedHashSet<>())
+                .add(item);
+    }
+
+    private static Stream<String> lines(Map<Sentence, Set<String>> sentences) {
+        return sentences.entrySet().stream().map(one -> {
+            int rest = one.getValue().size() - MAX_LISTED;
+            return one.getKey().start()
+                    + one.getValue().stream().limit(MAX_LISTED).collect(Collectors.joining(", "))
+                    + (rest > 0 ? " and " + rest + " more" : "")
+                    + one.getKey().end();
+        });
+    }
+}

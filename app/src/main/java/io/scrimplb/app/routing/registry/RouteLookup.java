@@ -1,0 +1,118 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.HttpListenerSpec;
+import io.scrimplb.proxy.spec.ListenerSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
+import io.scrimplb.proxy.spec.TcpListenerSpec;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Says which application of a spec gets a port, host and path, by the rules of {@link RouteSpec}. Immutable. */
+final class RouteLookup {
+    private static final List<String> ROOT = List.of("/");
+
+    /** What one application has of a host. */
+    record Entry(RouteSet.Kind kind, List<String> paths, String application, boolean plain) {}
+
+    /**
+     * @param url where clients end up, after a redirect to https
+     * @param byDefault whether it gets a host only because it answers for all
+     */
+    record Target(String application, String url, boolean byDefault) {}
+
+    private final Map<Integer, ListenerSpec> listeners = new HashMap<>();
+    private final Map<Integer, Map<String, List<Entry>>> entries = new HashMap<>();
+
+    RouteLookup(ProxySpec spec) {
+        for (ListenerSpec listener : spec.listeners()) {
+            listeners.put(Integer.valueOf(listener.name()), listener);
+            if (listener instanceof TcpListenerSpec tcp) {
+                add(tcp.name(), Claims.ANY_DOMAIN, new Entry(RouteSet.Kind.TCP, ROOT, tcp.upstream(), false));
+            }
+        }
+        spec.routes()
+                .forEach(route -> add(
+                        route.listener(),
+                        route.host(),
+                        new Entry(RouteSet.Kind.HTTP, route.pathPrefixes(), route.upstream(), route.plain())));
+        spec.tls()
+                .passthroughs()
+                .forEach(one -> add(
+                        one.listener(), one.host(), new Entry(RouteSet.Kind.PASSTHROUGH, ROOT, one.upstream(), false)));
+    }
+
+    private void add(String listener, String host, Entry entry) {
+        entries.computeIfAbsent(Integer.valueOf(listener), port -> new HashMap<>())
+                .computeIfAbsent(host, first -> new ArrayList<>())
+                .add(entry);
+    }
+
+    Set<Integer> ports() {
+        return listeners.keySet();
+    }
+
+    Set<String> hosts(int port) {
+        return entries.getOrDefault(port, Map.of()).keySet();
+    }
+
+    private List<Entry> at(int port, String host) {
+        return entries.getOrDefault(port, Map.of()).getOrDefault(host, List.of());
+    }
+
+    /** Whether the other spec has the same listener, and the same routes for exactly this host. */
+    boolean isSameAt(RouteLookup other, int port, String host) {
+        return Objects.equals(listeners.get(port), other.listeners.get(port))
+                && at(port, host).equals(other.at(port, host));
+    }
+
+    /** The paths at which the answer for a host may change: its own, and those of the wildcards above it. */
+    Stream<String> paths(int port, String host) {
+        return RouteAssignment.covering(host).stream()
+                .flatMap(above -> at(port, above).stream())
+                .flatMap(entry -> entry.paths().stream());
+    }
+
+    /** Empty if no application answers. */
+    Optional<Target> find(int port, String host, String path) {
+        HttpListenerSpec http = listeners.get(port) instanceof HttpListenerSpec listener ? listener : null;
+        OptionalInt redirect = http == null ? OptionalInt.empty() : http.redirectPort();
+        for (String above : RouteAssignment.covering(host)) {
+            Entry entry = longest(at(port, above), path);
+            if (entry != null && redirect.isPresent() && !entry.plain()) {
+                break;
+            }
+            if (entry != null) {
+                String url = RouteSet.url(entry.kind(), http != null && http.tls(), port, host, path);
+                boolean byDefault =
+                        entry.kind() == RouteSet.Kind.HTTP && above.equals(Claims.ANY_DOMAIN) && !host.equals(above);
+                return Optional.of(new Target(entry.application(), url, byDefault))
+                        .filter(target -> !target.application().equals(RouteSpec.NOBODY));
+            }
+        }
+        return redirect.isPresent() ? find(redirect.getAsInt(), host, path) : Optional.empty();
+    }
+
+    private static @Nullable Entry longest(List<Entry> ofHost, String path) {
+        Entry best = null;
+        int length = 0;
+        for (Entry entry : ofHost) {
+            for (String prefix : entry.paths()) {
+                if (prefix.length() > length && (prefix.equals("/") || (path + "/").startsWith(prefix + "/"))) {
+                    best = entry;
+                    length = prefix.length();
+                }
+            }
+        }
+        return best;
+    }
+}

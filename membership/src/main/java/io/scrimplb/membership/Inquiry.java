@@ -1,0 +1,18 @@
+package io.scrimplb.membership;
+
+/**
+ * What a member asks a load balancer about one of its applications. The answer is a {@link Placement}.
+ *
+ * @param number the answer repeats it
+ */
+public record Inquiry(long number, Question question, Application application) {
+    /** What the member wants to know. */
+    public enum Question {
+        /** What would happen if it announced the application, in place of one with that name. */
+        ADDING,
+        /** What would happen if it stopped announcing it. */
+        REMOVING,
+        /** Whether and where it is served. */
+        SERVING
+    }
+}
