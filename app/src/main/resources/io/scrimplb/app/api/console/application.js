@@ -85,7 +85,7 @@ function Summary({ application }) {
           <h1>${name}</h1>
           <${Routes} application=${application} most=${10} />
           ${!problems.length && note && html`<p>${note}.</p>`}
-          ${maintenance && html`<p>Clients read: “${maintenance.message}”</p>`}
+          ${maintenance?.message && html`<p>Clients read: “${maintenance.message}”</p>`}
           ${redirect && html`<p>Redirects to ${redirect}</p>`}
           <div class="help"><${Protection} application=${application} /><span class="dim">${last ? `Last request ${ago(last)}` : 'No request yet'}</span></div>
           ${useCanChange() && html`

@@ -61,7 +61,7 @@ const limitsOf = ({ limits = {} }) => Object.entries(limits).filter(([, values])
 
 export function TokensPage() {
   const resource = useResource('tokens', 15000), canChange = useCanChange();
-  const lead = html`Who may use this console and the API, and which machines may join. <code>scrimp token create --role viewer</code> makes a token.`;
+  const lead = html`Who is logged in, who may use the API, and which machines may join. <code>scrimp token create --role viewer</code> makes a token.`;
   return html`
     <${Page} title="Tokens" lead=${lead}>
       <${List} id="tokens" resource=${resource} rows=${answer => answer.tokens} rowKey=${one => one.id} none="There is no token and no open invitation." columns=${[

@@ -107,13 +107,13 @@ export function Totals({ of: totals, unit = 'Requests', more = [] }) {
     </section>`;
 }
 
-/** Where clients reach an application. A wildcard is no address that a browser could open. */
-export function Routes({ application: { urls = [], ports = [], 'url-count': all = urls.length }, most }) {
+/** Where clients reach an application. A wildcard is no address that a browser could open, so it is no link. */
+export function Routes({ application: { urls = [], ports = [], domains, 'url-count': all = urls.length }, most }) {
   const shown = urls.slice(0, most), text = url => url.replace(/^https:\/\//, '').replace(/\/$/, '');
   return html`
     <div class="routes">
-      ${shown.map(url => /^https?:\/\/[^*]+$/.test(url) ? html`<a href=${url} target="_blank" rel="noopener noreferrer">${text(url)}</a>`
-    : html`<span>${text(url)}</span>`)}
+      ${shown.map(url => /^https?:\/\//.test(url) && html`<a href=${url} target="_blank" rel="noopener noreferrer">${text(url)}</a>`)}
+      ${!all && domains.slice(0, most).map(domain => html`<span>${domain === '*' ? 'Any domain' : domain}</span>`)}
       ${all > shown.length && html`<span class="dim">and ${count(all - shown.length)} more</span>`}
       ${ports.map(port => html`<span>Port ${port}</span>`)}
       ${!all && !ports.length && html`<span class="dim">No route</span>`}
