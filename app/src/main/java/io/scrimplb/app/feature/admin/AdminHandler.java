@@ -151,7 +151,7 @@ final class AdminHandler {
                             line.getKey().toLowerCase(Locale.ROOT), line.getValue(), (one, more) -> one + "," + more));
             return headers;
         }
-        for (String name : List.of("accept", "last-event-id")) {
+        for (String name : List.of("accept", "accept-encoding", "last-event-id")) {
             String value = request.headers().get(name);
             if (value != null) {
                 headers.put(name, value);
