@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.TestSize;
@@ -10,6 +11,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -46,6 +48,7 @@ class ReplaceIT {
     private Site site;
     private Site.Balancer balancer;
     private SSLContext trust;
+    private final AtomicInteger triedBefore = new AtomicInteger();
 
     @BeforeEach
     void startTheOnlyLoadBalancer() throws Exception {
@@ -69,7 +72,10 @@ class ReplaceIT {
         site.backend("web", application.port(), HOST, port);
         site.embeddedBackend("secure", application.port(), HOST, tlsPort);
         Waiting.routed(port, HOST, "web");
-        Waiting.until("https is routed", () -> secure().get(HOST, "/").status() == 200);
+        Waiting.until("https is routed", () -> {
+            triedBefore.incrementAndGet();
+            return secure().get(HOST, "/").status() == 200;
+        });
     }
 
     private HttpClientConnection secure() throws IOException {
@@ -109,6 +115,15 @@ class ReplaceIT {
         assertThat(plain.failures()).isEmpty();
         assertThat(secure.failures()).isEmpty();
         assertThat(kept.failures()).isEmpty();
+        Waiting.until("the history has the requests of all processes", () -> countedByTls() > secure.answered());
+        assertThat(countedByTls()).isLessThanOrEqualTo(secure.answered() + triedBefore.get());
+    }
+
+    private long countedByTls() throws IOException {
+        return new ObjectMapper()
+                .readTree(balancer.admin().get("/api/v1/applications/secure").body())
+                .at("/total/requests")
+                .asLong();
     }
 
     @Test

@@ -495,4 +495,18 @@ class WireCodecTest {
 
         assertThat(new WireCodec().decode(bytes, 0, bytes.length).toString()).contains("too many keys");
     }
+
+    @Test
+    void aMemberTellsTheVersionOfItsProgramOnlyInAFewHarmlessCharacters() {
+        String plain = new String(
+                codec.encode(new WireMessage.Announce(new Announcement(1, null, List.of()).by("1.2.3"))),
+                StandardCharsets.UTF_8);
+        Map.of("1.2.3", "1.2.3", "9".repeat(WireLimits.PROGRAM_VERSION_CHARS + 1), "", "1\\u001b[2J", "")
+                .forEach((told, believed) -> assertThat(codec.decode(
+                                plain.replace("1.2.3", told).getBytes(StandardCharsets.UTF_8),
+                                0,
+                                plain.replace("1.2.3", told).length()))
+                        .isEqualTo(DecodedMessage.of(
+                                new WireMessage.Announce(new Announcement(1, null, List.of()).by(believed)))));
+    }
 }

@@ -182,6 +182,11 @@ class PassthroughTest {
         assertThat(record.protocol()).isEqualTo("tls");
         assertThat(record.bytesIn()).isEqualTo(length);
         assertThat(record.bytesOut()).isEqualTo(length + 4);
+        assertThat(proxy.server().traffic().applications())
+                .anyMatch(usage -> usage.application().equals("app")
+                        && usage.requests() == 1
+                        && usage.bytesIn() == length
+                        && usage.bytesOut() == length + 4);
         assertThat(record.error()).isNull();
         assertThat(proxy.server().traffic().listeners())
                 .allMatch(listener -> listener.bytesIn() == length && listener.bytesOut() == length + 4);

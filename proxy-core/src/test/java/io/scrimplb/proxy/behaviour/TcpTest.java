@@ -185,6 +185,11 @@ class TcpTest {
         AccessRecord line = log.next();
         assertThat(line.bytesIn()).isEqualTo(bulk.length + 3);
         assertThat(line.bytesOut()).isEqualTo(bulk.length + 3);
+        assertThat(proxy.server().traffic().applications())
+                .anyMatch(usage -> usage.application().equals(line.application())
+                        && usage.requests() == 1
+                        && usage.bytesIn() == bulk.length + 3
+                        && usage.bytesOut() == bulk.length + 3);
         assertThat(proxy.server().traffic().listeners()).singleElement().satisfies(counted -> {
             assertThat(counted.bytesIn()).isEqualTo(bulk.length + 3);
             assertThat(counted.bytesOut()).isEqualTo(bulk.length + 3);

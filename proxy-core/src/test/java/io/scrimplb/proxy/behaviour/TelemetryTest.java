@@ -18,7 +18,10 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StatusClass;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.testing.RefusingAddress;
+import java.time.Duration;
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -137,6 +140,45 @@ class TelemetryTest {
                         .sum())
                 .as("an application's own 404 is no error of the proxy")
                 .isZero();
+    }
+
+    @Test
+    void theUsageOfAnApplicationHasEachRequestAndTheBytesOfTheAccessLog() throws Exception {
+        RecordingAccessLog log = proxy.logged();
+        RecordingEndpoint mixed = proxy.with(RecordingEndpoint.answering(
+                NOT_FOUND, "HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n", RecordingEndpoint.OK));
+        proxy.start(SpecBuilder.web().upstream("app", mixed.address()).route("a.test", "/", "app"));
+        RawClient client = proxy.client();
+        client.get("a.test", "/");
+        client.get("a.test", "/");
+        client.get("b.test", "/");
+
+        List<AccessRecord> lines = Stream.of(log.next(), log.next(), log.next())
+                .filter(line -> "app".equals(line.application()))
+                .toList();
+        ApplicationCounters usage = application("app");
+        assertThat(usage.requests()).isEqualTo(2);
+        assertThat(usage.failedRequests()).isEqualTo(1);
+        assertThat(usage.bytesIn())
+                .isPositive()
+                .isEqualTo(lines.stream().mapToLong(AccessRecord::bytesIn).sum());
+        assertThat(usage.bytesOut())
+                .isPositive()
+                .isEqualTo(lines.stream().mapToLong(AccessRecord::bytesOut).sum());
+        assertThat(application(RequestCounters.NO_APPLICATION).bytesOut()).isPositive();
+    }
+
+    @Test
+    void aDownloadCountsBeforeItEnds() throws Exception {
+        RecordingEndpoint unfinished = proxy.with(
+                RecordingEndpoint.answering("HTTP/1.1 200 OK\r\nContent-Length: 9000\r\n\r\n" + "x".repeat(5_000)));
+        proxy.start(SpecBuilder.web().upstream("app", unfinished.address()).route("a.test", "/", "app"));
+
+        proxy.client().head("GET / HTTP/1.1", "Host: a.test").responseHead();
+
+        await().atMost(Duration.ofSeconds(30)).until(() -> application("app").bytesOut() > 5_000);
+        assertThat(application("app").requests()).isEqualTo(1);
+        assertThat(requests("app").requests()).as("ended").isZero();
     }
 
     @Test

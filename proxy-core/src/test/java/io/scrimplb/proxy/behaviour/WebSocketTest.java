@@ -56,6 +56,23 @@ class WebSocketTest {
     }
 
     @Test
+    void theBytesOfAnOpenSessionCountForItsApplication() throws Exception {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        WebSocketClient client = proxy.with(WebSocketClient.connect(http, proxy.web(), "/chat"));
+
+        assertThat(client.exchange(BodyBytes.of(1, 100_000))).hasSize(100_000);
+
+        await().atMost(Duration.ofSeconds(30))
+                .untilAsserted(() -> assertThat(proxy.server().traffic().applications())
+                        .anySatisfy(usage -> {
+                            assertThat(usage.requests()).isEqualTo(1);
+                            assertThat(usage.bytesIn()).isBetween(100_000L, 102_000L);
+                            assertThat(usage.bytesOut()).isBetween(100_000L, 102_000L);
+                        }));
+        assertThat(client.open()).isTrue();
+    }
+
+    @Test
     void theHandshakeReachesTheEndpointWithItsHopByHopLines() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient client = proxy.client().send(HANDSHAKE);

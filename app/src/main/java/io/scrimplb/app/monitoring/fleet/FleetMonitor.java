@@ -28,12 +28,13 @@ public final class FleetMonitor implements Feature {
     private final Worker worker;
 
     /** Whether clients are accepted. The time after that is not available. */
-    private volatile boolean serving = true;
+    private boolean serving = true;
 
     private boolean sampling = true;
 
+    private volatile @Nullable AdminStatus last;
+
     // Used only by the worker.
-    private @Nullable AdminStatus last;
     private long pollNanos;
 
     /** @param settled whether the cluster is known. What appears before is no event
@@ -71,13 +72,17 @@ public final class FleetMonitor implements Feature {
     private synchronized void sample() {
         if (sampling) {
             long now = System.nanoTime();
-            AdminStatus known = last;
-            if (known != null && serving) {
-                history.ledger()
-                        .observe(known, closed.get()::contains, history.clock().millis(), now);
-            }
+            observe();
             history.sample(now);
             saved.saveIfDue(now);
+        }
+    }
+
+    private synchronized void observe() {
+        AdminStatus known = last;
+        if (known != null && serving) {
+            history.ledger()
+                    .observe(known, closed.get()::contains, history.clock().millis(), System.nanoTime());
         }
     }
 
@@ -97,12 +102,18 @@ public final class FleetMonitor implements Feature {
         } else {
             StatusChanges.between(last, now).forEach(events::add);
         }
+        boolean first = last == null;
         last = now;
         pollNanos = System.nanoTime() - start;
+        if (first) {
+            // The outage since the last run ends now.
+            observe();
+        }
     }
 
     @Override
-    public void leave() {
+    public synchronized void leave() {
+        observe();
         serving = false;
     }
 
@@ -120,6 +131,7 @@ public final class FleetMonitor implements Feature {
 
     /** Waits for a sample that has begun. */
     private synchronized void stop() {
+        leave();
         sampling = false;
         worker.close();
     }

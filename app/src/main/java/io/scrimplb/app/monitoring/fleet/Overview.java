@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.SharedConfig;
-import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
@@ -39,13 +38,14 @@ public final class Overview {
     private final FleetView fleet;
     private final Supplier<ProxySpec> spec;
     private final Supplier<SharedConfig> shared;
-    private final Supplier<TlsConfig> tls;
+    private final Supplier<String> https;
 
-    public Overview(FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<TlsConfig> tls) {
+    /** @param https {@code acme}, {@code files} or {@code off} */
+    public Overview(FleetView fleet, Supplier<ProxySpec> spec, Supplier<SharedConfig> shared, Supplier<String> https) {
         this.fleet = fleet;
         this.spec = spec;
         this.shared = shared;
-        this.tls = tls;
+        this.https = https;
     }
 
     /**
@@ -72,9 +72,8 @@ public final class Overview {
                 .deepCopy();
         JsonNode entries = answer.remove(FleetPart.OVERVIEW.label());
         status.members().stream().filter(MemberStatus::self).forEach(self -> answer.put("self", self.host()));
-        TlsConfig https = tls.get();
-        answer.put("secured", status.secured())
-                .put("https", https.acme().isPresent() ? "acme" : https.on() ? "files" : "off");
+
+        answer.put("secured", status.secured()).put("https", https.get());
         answer.setAll((ObjectNode) entries.get(0));
         answer.withObject("/totals")
                 .put("applications", status.applications().size())

@@ -39,6 +39,7 @@ public final class SavedHistory {
     private long savedEvents;
     private boolean open;
     private boolean released;
+    private boolean sampled;
 
     /** @param replacing whether another process has served the clients until now */
     public SavedHistory(SavedStates files, TrafficHistory history, EventLog events, boolean replacing) {
@@ -70,6 +71,7 @@ public final class SavedHistory {
         if (!open) {
             return;
         }
+        sampled = true;
         if (takeRemainders() || usageFile.isDue(nowNanos)) {
             usageFile.save(nowNanos);
         }
@@ -100,9 +102,13 @@ public final class SavedHistory {
     private void saveAll() {
         open = false;
         long now = System.nanoTime();
-        history.add(history.takeServed());
-        usageFile.save(now);
-        chartFile.save(now);
+        Map<String, Usage> served = history.takeServed();
+        // A process that has failed to start has nothing to add.
+        if (sampled || !served.isEmpty() || events.added() > 0) {
+            history.add(served);
+            usageFile.save(now);
+            chartFile.save(now);
+        }
         saveEvents(now);
     }
 

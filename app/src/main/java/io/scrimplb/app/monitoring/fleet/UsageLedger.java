@@ -15,6 +15,7 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -29,8 +30,8 @@ final class UsageLedger {
     /** Most applications with an account, present and gone. One takes 0.7 kB while it is idle, and 2 kB if it is always busy. */
     static final int MAX_ACCOUNTS = 20_000;
 
-    /** A small heap has fewer: 10,000 in 128 MB. */
-    private static final int HEAP_BYTES_PER_ACCOUNT = 12_000;
+    /** A small heap has fewer, but more than the applications that fit into it. */
+    private static final int HEAP_BYTES_PER_ACCOUNT = 8_000;
 
     /** A process that has not looked for so long has served nobody either. */
     private static final long STALL_SECONDS = 60;
@@ -90,6 +91,7 @@ final class UsageLedger {
     private long outageFrom;
 
     private long outageTo;
+    private long outageEndNanos;
 
     UsageLedger(int maxAccounts) {
         this.maxAccounts = maxAccounts;
@@ -191,10 +193,11 @@ final class UsageLedger {
         if (before == null && alone && nowMillis - observedMillis < KEPT_SECONDS * MILLIS) {
             outageFrom = observedMillis;
             outageTo = nowMillis;
+            outageEndNanos = nowNanos;
             outage(outageFrom, outageTo, 1);
         } else if (outageTo > Math.max(outageFrom, nowMillis + STALL_SECONDS * MILLIS)) {
             // The clock was ahead at the start, so the outage was shorter.
-            long end = Math.max(outageFrom, nowMillis);
+            long end = Math.max(outageFrom, nowMillis - TimeUnit.NANOSECONDS.toMillis(nowNanos - outageEndNanos));
             outage(end, outageTo, -1);
             outageTo = end;
         } else if (seconds > STALL_SECONDS && alone) {

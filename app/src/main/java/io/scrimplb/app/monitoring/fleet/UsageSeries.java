@@ -1,6 +1,5 @@
 package io.scrimplb.app.monitoring.fleet;
 
-import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -23,19 +22,22 @@ final class UsageSeries {
 
     private final long[] steps = new long[MAX_STEPS];
     private final long[] values = new long[MAX_STEPS * Usage.FIELDS];
-    private final ByteBuffer packing = ByteBuffer.allocate(MAX_BYTES);
+    private final byte[] packing = new byte[MAX_BYTES];
     private int size;
+
+    /** The position in the bytes that are read or written. A {@code ByteBuffer} takes several times as long. */
+    private int position;
 
     /** @throws RuntimeException if {@link #pack} has not made the bytes */
     UsageSeries unpack(byte[] packed) {
-        ByteBuffer in = ByteBuffer.wrap(packed);
         long step = 0;
-        for (size = 0; in.hasRemaining(); size++) {
-            step ^= number(in);
+        position = 0;
+        for (size = 0; position < packed.length; size++) {
+            step ^= number(packed);
             steps[size] = step;
-            int present = in.get();
-            for (int field = 0; field < Usage.FIELDS; field++) {
-                values[size * Usage.FIELDS + field] = (present & (1 << field)) == 0 ? 0 : number(in);
+            int present = packed[position++];
+            for (int at = size * Usage.FIELDS; at < (size + 1) * Usage.FIELDS; at++, present >>= 1) {
+                values[at] = (present & 1) == 0 ? 0 : number(packed);
             }
         }
         return this;
@@ -43,12 +45,11 @@ final class UsageSeries {
 
     /** Each step has the bits in which it differs from the one before, a byte that says which values are not 0, and these. */
     byte[] pack() {
-        packing.clear();
+        position = 0;
         for (int i = 0; i < size; i++) {
             put(steps[i] ^ (i == 0 ? 0 : steps[i - 1]));
-            int head = packing.position();
+            int head = position++;
             int present = 0;
-            packing.put((byte) 0);
             for (int field = 0; field < Usage.FIELDS; field++) {
                 long value = values[i * Usage.FIELDS + field];
                 if (value > 0) {
@@ -56,25 +57,25 @@ final class UsageSeries {
                     put(value);
                 }
             }
-            packing.put(head, (byte) present);
+            packing[head] = (byte) present;
         }
-        return Arrays.copyOf(packing.array(), packing.position());
+        return Arrays.copyOf(packing, position);
     }
 
     /** Seven bits in each byte; the highest bit says that more follow. */
     private void put(long number) {
         long rest = number;
         while ((rest & ~0x7fL) != 0) {
-            packing.put((byte) (rest | 0x80));
+            packing[position++] = (byte) (rest | 0x80);
             rest >>>= 7;
         }
-        packing.put((byte) rest);
+        packing[position++] = (byte) rest;
     }
 
-    private static long number(ByteBuffer in) {
+    private long number(byte[] packed) {
         long number = 0;
         for (int shift = 0; ; shift += 7) {
-            byte next = in.get();
+            byte next = packed[position++];
             number |= (next & 0x7fL) << shift;
             if (next >= 0) {
                 return number;

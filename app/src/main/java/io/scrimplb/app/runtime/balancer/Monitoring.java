@@ -6,6 +6,7 @@ import io.scrimplb.app.api.HistoryResources;
 import io.scrimplb.app.api.MachineResource;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.config.LoadBalancerConfig;
+import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.feature.Feature;
 import io.scrimplb.app.feature.metrics.AppMetrics;
 import io.scrimplb.app.feature.metrics.Metrics;
@@ -88,8 +89,8 @@ record Monitoring(
                 () -> config.shared().closed(clock.instant()),
                 Worker.named("monitor"));
         var fleet = new FleetView(report, events, history, peers);
-        var overview =
-                new Overview(fleet, spec, config::shared, () -> current.get().tls());
+        var overview = new Overview(
+                fleet, spec, config::shared, () -> https(current.get().tls()));
         var machines = new MachineResource(access, fleet, conditions, config::shared);
         var eventFeed = new EventFeed(fleet);
         var alerts = new AlertFeature(
@@ -111,6 +112,10 @@ record Monitoring(
             to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(peerProbe, seeds))));
         });
         return List.of(requestLogs, monitor, eventFeed, fleet, alerts, peerProbe, machines, pages);
+    }
+
+    private static String https(TlsConfig tls) {
+        return tls.acme().isPresent() ? "acme" : tls.on() ? "files" : "off";
     }
 
     private void register(Metrics metrics) {

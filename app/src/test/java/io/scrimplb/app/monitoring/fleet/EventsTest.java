@@ -10,6 +10,7 @@ import io.scrimplb.app.feature.peers.SimulatedNetwork;
 import io.scrimplb.app.store.Configuration;
 import io.scrimplb.app.store.DocumentKey;
 import io.scrimplb.app.store.Revision;
+import io.scrimplb.testing.TestClock;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -101,6 +102,44 @@ final class EventsTest {
 
         assertThat(log.since("")).hasSize(EventLog.CAPACITY);
         assertThat(log.since("").path(0).path("message").asText()).isEqualTo("changed by alice");
+    }
+
+    @Test
+    void tenantsWithEverNewNamesDoNotRemoveTheSameKindOfEventOfTheOperator() {
+        EventLog log = new EventLog(new TestClock());
+        log.add(ClusterEvent.error("application-lost", "application blog", "the operator's"));
+
+        for (int i = 0; i < 2 * EventLog.CAPACITY; i++) {
+            log.add(ClusterEvent.error("application-lost", "application a" + i + "@example.org", "a tenant's"));
+        }
+
+        assertThat(log.since("").path(0).path("message").asText()).isEqualTo("the operator's");
+    }
+
+    @Test
+    void eventsFromAClockThatWasAheadDoNotStayInTheFuture() {
+        TestClock clock = new TestClock();
+        EventLog log = new EventLog(clock);
+        clock.advance(Duration.ofDays(365));
+        log.add(ClusterEvent.info("problem-began", "dns", "first"));
+        clock.advance(Duration.ofDays(-365));
+
+        log.add(ClusterEvent.info("problem-ended", "dns", "second"));
+
+        assertThat(log.since("").findValuesAsText("message")).containsExactly("first", "second");
+        assertThat(log.changed().orElseThrow()).isBefore(clock.instant().plusSeconds(1));
+    }
+
+    @Test
+    void theNewestEventsOfAnApplicationIncludeTheChangesOfItsDocument() {
+        fleet.get("lb-a").events.add(ClusterEvent.info("application-appeared", "application blog", "too old"));
+        fleet.get("lb-b").events.add(ClusterEvent.info("configuration-changed", "applications/blog", "changed"));
+        fleet.get("lb-a").events.add(ClusterEvent.info("application-lost", "application blog", "lost"));
+        happens("lb-b", "of something else");
+
+        assertThat(events(new EventQuery(Instant.EPOCH, 2, "application blog").text())
+                        .findValuesAsText("message"))
+                .containsExactly("changed", "lost");
     }
 
     @Test

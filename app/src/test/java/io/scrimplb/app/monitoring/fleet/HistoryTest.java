@@ -8,6 +8,7 @@ import io.scrimplb.app.feature.peers.SimulatedNetwork;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.fleet.HistoryQuery.Scope;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.testing.TestClock;
@@ -210,6 +211,34 @@ final class HistoryTest {
         pass(STEP, "lb-a");
 
         assertThat(charted("a", "b", "c", "d")).containsExactly("b", "c", "d");
+    }
+
+    @Test
+    void theChartsOfTenantsMakeRoomForTheOperatorsAndNeverTheOtherWayRound() {
+        MonitoredBalancer at = fleet.get("lb-a");
+        Stream.of("a", "b", "c")
+                .forEach(name -> at.applications.add(new ApplicationStatus(name, "http", List.of(), List.of(), null)));
+        at.history.ledger().observe(at.status(), name -> false, at.clock.millis(), nanos);
+        Stream.of("a", "b", "x@t").forEach(name -> requests("lb-a", name, 1, 200, 1));
+        pass(STEP, "lb-a");
+        requests("lb-a", "c", 1, 200, 1);
+        pass(Duration.ofHours(1), "lb-a");
+
+        requests("lb-a", "y@t", 1, 200, 1);
+        pass(STEP, "lb-a");
+
+        assertThat(charted("a", "b", "c", "x@t", "y@t")).containsExactly("a", "b", "c");
+    }
+
+    @Test
+    void oneRequestShowsInTheChartOfTheMonth() {
+        requests("lb-a", "blog", 1, 200, 1);
+        pass(Duration.ofHours(4), "lb-a");
+
+        JsonNode month = read("30d", Scope.APPLICATION, "blog");
+
+        assertThat(month.path("requests-per-second")).anyMatch(rate -> rate.asDouble() > 0);
+        assertThat(month.path("bytes-per-second")).anyMatch(rate -> rate.asDouble() > 0);
     }
 
     @Test

@@ -7,6 +7,7 @@ import io.scrimplb.app.feature.peers.SimulatedNetwork;
 import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.process.Problem;
+import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Member;
@@ -115,7 +116,7 @@ final class MonitoredBalancer {
                                 null))
                         .toList(),
                 applications,
-                List.of(),
+                List.of(new ListenerStatus("443", "*:443", "https", true)),
                 List.of(),
                 problems);
     }

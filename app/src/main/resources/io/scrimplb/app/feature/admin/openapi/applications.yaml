@@ -22,6 +22,8 @@ paths:
       - {$ref: "#/components/parameters/Name"}
     get:
       summary: One application, with all its domains
+      parameters:
+        - {$ref: "#/components/parameters/Span"}
       responses:
         "200":
           description: The application
@@ -30,7 +32,7 @@ paths:
               schema:
                 allOf:
                   - {$ref: "#/components/schemas/Answered"}
-                  - {$ref: "#/components/schemas/Application"}
+                  - {$ref: "#/components/schemas/ApplicationRow"}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/applications/{name}/promote:
     parameters:
@@ -106,8 +108,16 @@ paths:
   /api/v1/log:
     get:
       summary: The last requests with their clients, the newest first
-      description: Only for operators
+      description: Viewers do not get the clients
       parameters:
+        - name: filter
+          in: query
+          description: A part of the URL, the method, the client, the request id or the label
+          schema: {type: string}
+        - name: status
+          in: query
+          description: Only those with such a status
+          schema: {enum: [1xx, 2xx, 3xx, 4xx, 5xx]}
         - name: application
           in: query
           description: Only the requests to this application
@@ -139,6 +149,14 @@ paths:
           in: query
           description: Only later events
           schema: {$ref: "#/components/schemas/Time"}
+        - name: limit
+          in: query
+          description: Only the newest ones. Not for a stream
+          schema: {type: integer, minimum: 1}
+        - name: object
+          in: query
+          description: Only those about this, such as "application blog". Not for a stream
+          schema: {type: string}
         - name: Last-Event-ID
           in: header
           description: Continues after this event
@@ -177,6 +195,15 @@ paths:
   /api/v1/certificates:
     get:
       summary: Certificates for clients
+      parameters:
+        - name: filter
+          in: query
+          description: A part of a name
+          schema: {type: string}
+        - name: limit
+          in: query
+          description: How many
+          schema: {type: integer, minimum: 0}
       responses:
         "200":
           description: The list
@@ -277,6 +304,7 @@ components:
         - type: object
           required: [certificates]
           properties:
+            count: {type: integer, description: Of all that the filter finds}
             certificates: {type: array, items: {$ref: "#/components/schemas/Certificate"}}
     SeedList:
       allOf:
@@ -291,6 +319,7 @@ components:
         - type: object
           required: [problems]
           properties:
+            count: {type: integer, description: Of all problems}
             problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
     RouteList:
       allOf:
@@ -324,11 +353,12 @@ components:
         status: {type: integer, description: 0 if the client got no response}
         duration-seconds: {type: number}
         endpoint: {type: string}
+        label: {type: string, description: The endpoint for people}
         member: {type: string}
         error: {type: string, description: Missing if the application itself answered so}
         request-id: {type: string}
         slow: {type: boolean}
-        client: {type: string, description: Only in the log}
+        client: {type: string, description: "Only in the log, and only for operators"}
         serial: {type: integer, description: Only in the log. Grows at each load balancer while it runs}
         omitted: {type: integer, description: Only in the log. Requests before this one that were too many to be kept}
         load-balancer: {type: string}
@@ -392,6 +422,8 @@ components:
           required: [address, member, state]
           properties:
             address: {type: string}
+            label: {type: string, description: "For people, such as web1:3000"}
+            machine: {type: string, description: Missing for a static address}
             name: {type: string, description: "What its backend calls it, such as the name of a container. Absent for a plain port"}
             member: {type: string}
             weight: {type: integer}
@@ -483,6 +515,8 @@ components:
         time: {$ref: "#/components/schemas/Time"}
         severity: {enum: [info, warning, error]}
         kind: {type: string}
+        revision: {type: string, description: That a change of the configuration has made}
+        undo: {type: boolean, description: Whether that is still the current revision of its document}
         object: {type: string}
         message: {type: string}
         load-balancers: {$ref: "#/components/schemas/Names"}

@@ -1,8 +1,8 @@
-# The traffic of the last 24 hours.
+# The traffic of the last 30 days.
 paths:
   /api/v1/history:
     get:
-      summary: Traffic of the last 24 hours as series, with what has changed meanwhile
+      summary: Traffic of the last 30 days as series, with what has changed meanwhile
       description: All traffic, or that of one application or load balancer
       parameters:
         - {$ref: "#/components/parameters/Span"}
@@ -24,53 +24,136 @@ paths:
                 allOf:
                   - {$ref: "#/components/schemas/Answered"}
                   - type: object
-                    required: [start, step-seconds, requests-per-second, errors-per-second, in-flight, p50-seconds, p95-seconds, p99-seconds, marks]
+                    required: [start, step-seconds, requests-per-second, errors-per-second, bytes-per-second, in-flight, p50-seconds, p95-seconds, p99-seconds, marks]
                     properties:
                       start: {$ref: "#/components/schemas/Time"}
                       step-seconds: {type: integer}
                       requests-per-second: {$ref: "#/components/schemas/Series"}
                       errors-per-second: {$ref: "#/components/schemas/Series"}
+                      bytes-per-second: {$ref: "#/components/schemas/Series"}
                       in-flight: {$ref: "#/components/schemas/Series"}
                       p50-seconds: {$ref: "#/components/schemas/Series"}
                       p95-seconds: {$ref: "#/components/schemas/Series"}
                       p99-seconds: {$ref: "#/components/schemas/Series"}
                       marks: {type: array, items: {$ref: "#/components/schemas/Event"}}
         default: {$ref: "#/components/responses/Error"}
-  /api/v1/history/applications:
+  /api/v1/usage:
     get:
-      summary: Rates of each application as short series
+      summary: Requests, bytes and availability on each of the last 30 days
       parameters:
-        - {$ref: "#/components/parameters/Span"}
+        - name: application
+          in: query
+          description: Only those of this application
+          schema: {type: string}
+          example: hello
       responses:
         "200":
-          description: The applications that have had requests, by name
+          description: The days of UTC, the oldest first. One of which nothing is known has only its date
           content:
             application/json:
               schema:
                 allOf:
                   - {$ref: "#/components/schemas/Answered"}
                   - type: object
-                    required: [start, step-seconds, applications]
+                    required: [days]
                     properties:
-                      start: {$ref: "#/components/schemas/Time"}
-                      step-seconds: {type: integer}
-                      applications:
+                      days:
                         type: array
                         items:
-                          type: object
-                          required: [name, requests-per-second, errors-per-second]
-                          properties:
-                            name: {type: string}
-                            requests-per-second: {$ref: "#/components/schemas/Series"}
-                            errors-per-second: {$ref: "#/components/schemas/Series"}
+                          allOf:
+                            - {$ref: "#/components/schemas/Usage"}
+                            - type: object
+                              required: [date]
+                              properties:
+                                date: {type: string, format: date}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/overview:
+    get:
+      summary: The totals, the first problems, and one page of the applications
+      parameters:
+        - {$ref: "#/components/parameters/Span"}
+        - name: filter
+          in: query
+          description: A part of a name, a domain, a machine or an address
+          schema: {type: string}
+        - name: offset
+          in: query
+          description: Applications to skip
+          schema: {type: integer, minimum: 0, default: 0}
+        - name: limit
+          in: query
+          description: How many applications
+          schema: {type: integer, minimum: 0, maximum: 100, default: 25}
+      responses:
+        "200":
+          description: The overview
+          content:
+            application/json:
+              schema:
+                allOf:
+                  - {$ref: "#/components/schemas/Answered"}
+                  - type: object
+                    required: [secured, https, totals, problem-count, problems, matched, applications]
+                    properties:
+                      self: {type: string, description: The machine of the load balancer that answers}
+                      secured: {type: boolean, description: Whether the cluster has a secret}
+                      https: {enum: [acme, files, "off"]}
+                      changed: {$ref: "#/components/schemas/Time"}
+                      totals:
+                        allOf:
+                          - {$ref: "#/components/schemas/Usage"}
+                          - {$ref: "#/components/schemas/Traffic"}
+                          - type: object
+                            properties:
+                              applications: {type: integer}
+                              machines: {type: integer}
+                      problem-count: {type: integer}
+                      problems: {type: array, description: The first 20, items: {$ref: "#/components/schemas/Problem"}}
+                      matched: {type: integer, description: Applications that the filter finds}
+                      applications:
+                        type: array
+                        description: Those with errors first, then those with warnings, then by name
+                        items: {$ref: "#/components/schemas/ApplicationRow"}
         default: {$ref: "#/components/responses/Error"}
 components:
   parameters:
     Span:
       name: span
       in: query
-      description: 15m if it is missing
-      schema: {enum: [15m, 1h, 24h]}
+      description: Without it, 15m for the history and 24h for the others
+      schema: {enum: [15m, 1h, 24h, 30d]}
       example: 1h
   schemas:
     Series: {type: array, items: {type: [number, "null"]}}
+    Usage:
+      type: object
+      properties:
+        requests: {type: integer, description: Connections for TCP and TLS}
+        errors: {type: integer}
+        bytes-in: {type: integer, description: From clients}
+        bytes-out: {type: integer, description: To clients}
+        availability: {type: number, description: "Share of the known time with an endpoint for requests, 0 to 1"}
+    ApplicationRow:
+      allOf:
+        - {$ref: "#/components/schemas/Application"}
+        - type: object
+          required: [endpoint-count, problems, total, trend]
+          properties:
+            endpoint-count: {type: integer}
+            urls: {type: array, items: {type: string}, description: Links that a client can open}
+            url-count: {type: integer}
+            ports: {type: array, items: {type: string}, description: "Such as 5432/tcp, if there is no link"}
+            machines: {$ref: "#/components/schemas/Names"}
+            redirect: {type: string, description: Where it redirects all requests}
+            protection: {$ref: "#/components/schemas/Protection"}
+            partly: {$ref: "#/components/schemas/Protection"}
+            maintenance:
+              type: object
+              properties:
+                message: {type: string}
+                until: {$ref: "#/components/schemas/Time"}
+            problems: {type: array, description: The first 3, items: {$ref: "#/components/schemas/Problem"}}
+            total: {$ref: "#/components/schemas/Usage"}
+            trend: {$ref: "#/components/schemas/Series"}
+            last-request: {$ref: "#/components/schemas/Time"}
+    Protection: {type: array, items: {enum: [password, login, client-certificate, allow, deny, rate-limit]}}

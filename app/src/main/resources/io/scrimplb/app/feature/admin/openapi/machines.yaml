@@ -23,6 +23,18 @@ paths:
                         joined-by: {enum: [invitation, token, secret, its lb, ""]}
                         state: {enum: [up, old-secret, away]}
                         address: {type: string, description: Of its cluster port; missing if it is away}
+                        member: {type: string, description: Its name in the status while it is present}
+                        host: {type: string, description: Its name in the documents of members}
+                        self: {type: boolean}
+                        path: {enum: [direct, tunnel, local], description: How this load balancer reaches its applications}
+                        version: {type: string, description: Of Scrimp LB}
+                        cpu: {type: number, description: "Share of the host's cores in use, 0 to 1"}
+                        memory: {type: number, description: "Share of the host's memory in use, 0 to 1"}
+                        applications: {type: array, items: {type: string}, description: The first 10}
+                        application-count: {type: integer}
+                        in-flight: {type: integer, description: From all load balancers}
+                        service: {enum: [enabled, draining, disabled]}
+                        last-seen: {type: string, format: date-time, description: "If it is away, and the events still say when it left"}
                         limits: {$ref: "#/components/schemas/CredentialLimits"}
   /api/v1/tokens:
     get:
