@@ -3,6 +3,7 @@ package io.scrimplb.app.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.membership.trust.ClusterSecret;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.api.LocalApplicationResources;
 import io.scrimplb.app.config.ConfigException;
@@ -163,6 +164,11 @@ class ApplicationCommandsTest {
 
     @Test
     void theCommandConsolePrintsALinkToTheAdminAddressAndTheTunnelForIt() throws Exception {
+assertThat(scrimp("console")).contains("logs nobody in").doesNotContain("#");
+balancer.close();
+configure("cluster-secret: " + ClusterSecret.generate().reveal());
+startBalancer();
+
         int admin = balancer.adminAddress().orElseThrow().getPort();
         assertThat(scrimp("console", "--role", "viewer"))
                 .startsWith("0 http://127.0.0.1:" + admin + "/#/login/")
