@@ -47,16 +47,16 @@ function Chart({ bars, caption, format, least }) {
     </figure>`;
 }
 
-/** Joins the points of a history to about BARS intervals, with the sums of each. The last one ends with the newest point. */
+/** Joins the points of a history to about BARS intervals, with the sums of each. Their borders stay the same while time goes on. */
 function intervals(history) {
-  const points = history['requests-per-second'].length, size = Math.ceil(points / BARS), step = history['step-seconds'];
+  const points = history.requests.length, size = Math.ceil(points / BARS), step = history['step-seconds'];
   const time = point => Date.parse(history.start) + 1e3 * step * point, all = [];
-  for (let end = points; end > 0; end -= size) {
-    const start = Math.max(0, end - size), known = series => (history[series] ?? []).slice(start, end).filter(value => value != null);
-    const sum = series => known(series).length ? step * known(series).reduce((a, b) => a + b) : null;
-    all.unshift({
+  for (let start = (size - time(0) / 1e3 / step % size) % size; start < points; start += size) {
+    const end = start + size, known = series => history[series].slice(start, end).filter(value => value != null);
+    const sum = series => known(series).length ? known(series).reduce((a, b) => a + b) : null;
+    all.push({
       from: time(start), to: time(end),
-      requests: sum('requests-per-second'), errors: sum('errors-per-second'), bytes: sum('bytes-per-second'),
+      requests: sum('requests'), errors: sum('errors'), bytes: sum('bytes'),
       latency: known('p95-seconds').length ? Math.max(...known('p95-seconds')) : null,
       marks: history.marks.filter(mark => Date.parse(mark.time) >= time(start) && Date.parse(mark.time) < time(end)),
     });

@@ -67,13 +67,13 @@ function Place({ values, field, machines }) {
   const shared = useContext(Shared), backends = machines.filter(one => one.role === 'backend' && one.state !== 'away');
   const places = [
     shared.session.owner && ['local', 'This machine', shared.site.self],
-    !whyNoInvitation(shared) && ['new', 'A new machine', 'You paste one command there'],
+    !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
     backends.length > 0 && ['machine', 'A joined machine', backends.slice(0, 3).map(one => one.name).join(', ')],
-    ['address', 'An address', 'That the load balancer reaches'],
-    ['redirect', 'Nowhere', 'It is a redirect'],
+    ['address', 'An address', 'Any host and port'],
+    ['redirect', 'A redirect', 'To another address'],
   ].filter(Boolean);
   return html`
-    <fieldset class="places"><legend>Where does it run?</legend>${places.map(([place, text, more]) => html`
+    <fieldset class="places"><legend>Where do requests go?</legend>${places.map(([place, text, more]) => html`
       <label><input type="radio" name="place" value=${place} checked=${place === values.place} onChange=${() => field('place').onChange(place)} />
         <span><strong>${text}</strong><small>${more}</small></span></label>`)}
     </fieldset>`;

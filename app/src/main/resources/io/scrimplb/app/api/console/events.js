@@ -15,7 +15,7 @@ const EXPLAINED = new Set(['endpoint-draining', 'endpoint-disabled', 'endpoint-f
 
 /** Members add an ending to the name of their machine that changes with each start. */
 const machine = text => text.replace(/-[0-9a-f]{8}\b/g, '');
-const nameOf = object => /^(?:application |backend |load balancer |static-backends\/|applications\/|members\/)(.*)$/.exec(object)?.[1];
+const nameOf = object => /^(?:application |backend |load balancer |certificate |static-backends\/|applications\/|members\/)(.*)$/.exec(object)?.[1];
 const mentions = (message, name) => message.split(/[\s,]+/).some(word => word === name || machine(word) === machine(name));
 
 /** The events of some seconds that an event explains. */
@@ -63,11 +63,17 @@ export function summary(events) {
   return [...lines.slice(0, FEW - kept.length), ...kept];
 }
 
+/** A message that continues its subject, without a colon. */
+const PREDICATE = /^(is|are|has|have|was|does|answers|joined|left|started|changed|deleted) /;
+
+/** A line in words: its subjects, and the rest. */
 function sentence({ event, objects }) {
   const names = [...new Set(objects.map(object => machine(nameOf(object) ?? capital(object))))].sort();
   const named = names.length > NAMED + 1 ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} others` : list(names);
   const message = names.length > 1 ? event.message.replace(/^has /, 'have ').replace(/^is /, 'are ') : event.message;
-  return { named, message: localTimes(machine(message)) };
+  const kind = event.object.startsWith('certificate ') ? `The certificate${names.length > 1 ? 's' : ''} of ` : '';
+  const rest = localTimes(machine(message)).replace(/^no longer: /, 'solved: ');
+  return { named: kind + named, rest: PREDICATE.test(rest) ? ` ${rest}` : `: ${rest}` };
 }
 
 const alone = event => ({ event, objects: [event.object], effects: [] });
@@ -77,11 +83,11 @@ function Lines({ lines, none }) {
   if (!lines.length) return html`<p class="none">${none}</p>`;
   return html`
     <ul class="events">${lines.map(line => {
-    const { event } = line, { named, message } = sentence(line), text = `${named}: ${message}`;
+    const { event } = line, { named, rest } = sentence(line), text = named + rest;
     return html`
       <li key=${`${event.time} ${event.kind} ${event.object}`}>
         <time class="dim" datetime=${event.time}>${moment(event.time)}</time>
-        <p>${event.severity !== 'info' && html`<${Mark} state=${event.severity} />`}<strong>${named}</strong>: ${message}</p>
+        <p>${event.severity !== 'info' && html`<${Mark} state=${event.severity} />`}<strong>${named}</strong>${rest}</p>
         ${canChange && event.undo && html`
           <button type="button" class="link" aria-label="Undo: ${text}" onClick=${() => undo(event.object, text, event.revision)}>Undo…</button>`}
       </li>`;

@@ -92,7 +92,7 @@ export function MachinesPage({ route }) {
       <section class="card" id="machines" aria-label="All machines">
         ${machines ? html`<${Table} rows=${machines} rowKey=${one => `${one.name} ${one.id} ${one.member}`} none="No machine is known." columns=${[
     ['Machine', one => named(machineMark(one), one.name, html`<small>${one.role === 'backend' ? 'Backend' : 'Load balancer'}, ${stateText(one)}</small>`)],
-    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one.address)],
+    ['Connection', one => one.state !== 'away' && lines(PATHS[one.path], one.address?.replace(/(?<=^[\d.]+|]):\d+$/, ''))],
     ['Applications', applicationsOf],
     ['Load', one => (one.cpu ?? one.memory) != null && html`<div>${meter('CPU', one.cpu)}${meter('Memory', one.memory)}</div>`],
     ['Version', one => one.version],

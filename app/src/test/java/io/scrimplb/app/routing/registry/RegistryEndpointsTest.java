@@ -59,7 +59,7 @@ final class RegistryEndpointsTest {
                 .containsExactly("10.0.0.2:3000 3000 1.0.0", "10.0.0.7:80 web 1.0.1");
         assertThat(cluster.upstreamAt("new.test").name()).isEqualTo("blog");
         assertThat(cluster.registry.status().applications().get(0).endpoints())
-                .extracting(EndpointStatus::shown)
+                .extracting(endpoint -> endpoint.name().isEmpty() ? endpoint.address() : endpoint.name())
                 .containsExactly("10.0.0.2:3000", "web");
         assertThat(cluster.problems()).isEmpty();
 
