@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
@@ -145,7 +146,8 @@ public final class RequestSampler {
     /** As {@link AccessLog#receiver}. */
     @Nullable
     AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
-        if (severity == RequestSeverity.NONE && !chosen) {
+        // An open console asks all the time.
+if (severity == RequestSeverity.NONE && (!chosen || ConsoleConfig.UPSTREAM.equals(application))) {
             return null;
         }
         Kind kind = severity == RequestSeverity.NONE ? ordinary : severity == RequestSeverity.SLOW ? slow : failed;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.fleet;
 
+import io.scrimplb.app.config.ConsoleConfig;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.scrimplb.proxy.telemetry.RequestCounters;
@@ -123,8 +124,11 @@ public final class TrafficHistory {
     /** What the applications have served since the last call, and its sum as {@link UsageLedger#TOTAL}. */
     synchronized Map<String, Usage> takeServed() {
         Map<String, Usage> served = meter.take();
+// The bytes of an open console are paid for, but its requests would drown those of a quiet site.
+served.computeIfPresent(ConsoleConfig.UPSTREAM, (name, usage) -> new Usage(0, 0, usage.bytesIn(), usage.bytesOut(), 0, 0));
         served.values().stream().reduce(Usage::plus).ifPresent(sum -> served.put(UsageLedger.TOTAL, sum));
         served.remove(RequestCounters.NO_APPLICATION);
+served.remove(ConsoleConfig.UPSTREAM);
         return served;
     }
 
@@ -140,6 +144,7 @@ public final class TrafficHistory {
         add(takeServed());
         TrafficSample sample = new TrafficSample(traffic, nowNanos);
         Map<String, TrafficStats> figures = sample.all();
+figures.remove(ConsoleConfig.UPSTREAM);
         recent = figures.values().stream().reduce(new TrafficStats(), TrafficStats::add);
         figures.remove(RequestCounters.NO_APPLICATION);
         int steps =

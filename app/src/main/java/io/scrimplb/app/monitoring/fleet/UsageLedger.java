@@ -31,7 +31,7 @@ final class UsageLedger {
     static final int MAX_ACCOUNTS = 20_000;
 
     /** A small heap has fewer, but more than the applications that fit into it. */
-    private static final int HEAP_BYTES_PER_ACCOUNT = 8_000;
+    private static final int HEAP_BYTES_PER_ACCOUNT = 20_000;
 
     /** A process that has not looked for so long has served nobody either. */
     private static final long STALL_SECONDS = 60;

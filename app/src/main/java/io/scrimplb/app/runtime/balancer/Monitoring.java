@@ -90,7 +90,7 @@ record Monitoring(
                 Worker.named("monitor"));
         var fleet = new FleetView(report, events, history, peers);
         var overview = new Overview(
-                fleet, spec, config::shared, () -> https(current.get().tls()));
+                fleet, spec, config::shared, () -> https(config.tls()));
         var machines = new MachineResource(access, fleet, conditions, config::shared);
         var eventFeed = new EventFeed(fleet);
         var alerts = new AlertFeature(
