@@ -115,6 +115,7 @@ check_admin_address() {
   local state=/var/lib/scrimplb/admin-lb backend=/var/lib/scrimplb-backend/admin-backend
   same "the admin addresses without a token" "401 401" "$(status_at 9494) $(status_at 9495)"
   same "the admin address with its token" 200 "$(status_at 9494 --oauth2-bearer "$(on server cat $state/token)")"
+  has "sudo scrimp console" "http://127.0.0.1:9494/#/login/" "$(as_admin server sudo scrimp console 2>&1)"
   same "the admin address with the backend's token" 401 "$(status_at 9494 --oauth2-bearer "$(on server cat $backend/token)")"
   has "sudo scrimp status" hello "$(on server runuser --user admin -- sudo scrimp status)"
   has "sudo scrimp drain" "in service again" "$(on server runuser --user admin -- sudo scrimp drain --undo)"

@@ -114,7 +114,7 @@ public final class ChangeEffects {
         for (EndpointStatus endpoint : application.endpoints()) {
             AdminState old = state(application, endpoint, before);
             AdminState now = state(application, endpoint, after);
-            String object = application.name() + ": " + endpoint.address();
+            String object = application.name() + ": " + endpoint.label();
             left += now == AdminState.ENABLED ? 1 : 0;
             lost |= old == AdminState.ENABLED && now != AdminState.ENABLED;
             if (old != now) {

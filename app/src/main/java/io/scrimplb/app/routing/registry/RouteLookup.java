@@ -28,7 +28,7 @@ final class RouteLookup {
      * @param url where clients end up, after a redirect to https
      * @param byDefault whether it gets a host only because it answers for all
      */
-    record Target(String application, String url, boolean byDefault) {}
+    record Target(String application, int port, String url, boolean byDefault) {}
 
     private final Map<Integer, ListenerSpec> listeners = new HashMap<>();
     private final Map<Integer, Map<String, List<Entry>>> entries = new HashMap<>();
@@ -95,7 +95,7 @@ final class RouteLookup {
                 String url = RouteSet.url(entry.kind(), http != null && http.tls(), port, host, path);
                 boolean byDefault =
                         entry.kind() == RouteSet.Kind.HTTP && above.equals(Claims.ANY_DOMAIN) && !host.equals(above);
-                return Optional.of(new Target(entry.application(), url, byDefault))
+                return Optional.of(new Target(entry.application(), port, url, byDefault))
                         .filter(target -> !target.application().equals(RouteSpec.NOBODY));
             }
         }

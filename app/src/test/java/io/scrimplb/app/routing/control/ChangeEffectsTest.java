@@ -44,12 +44,12 @@ final class ChangeEffectsTest {
     void theLossOfTheLastEndpointComesFirst() {
         SharedConfig one = config("members/web1", "{'state':'draining'}");
 
-        assertThat(effects(SharedConfig.EMPTY, one)).containsExactly("blog: 10.0.0.3:3000 gets no new requests");
+        assertThat(effects(SharedConfig.EMPTY, one)).containsExactly("blog: web1:3000 gets no new requests");
         assertThat(effects(one, config("members/web1", "{'state':'draining'}", "members/web2", "{'state':'disabled'}")))
                 .containsExactly(
                         "blog has no endpoint left, so its clients get 503",
-                        "blog: 10.0.0.4:3000 gets no new requests and no health checks");
-        assertThat(effects(one, SharedConfig.EMPTY)).containsExactly("blog: 10.0.0.3:3000 gets requests again");
+                        "blog: web2:3000 gets no new requests and no health checks");
+        assertThat(effects(one, SharedConfig.EMPTY)).containsExactly("blog: web1:3000 gets requests again");
     }
 
     @Test
@@ -94,7 +94,7 @@ final class ChangeEffectsTest {
     void changedValuesAreShownWithThoseBefore() {
         assertThat(effects("applications/blog", "{'balance':'random','endpoints':{'10.0.0.3:3000':{'weight':5}}}"))
                 .containsExactly(
-                        "blog: 10.0.0.3:3000 gets the weight 5 instead of 100",
+                        "blog: web1:3000 gets the weight 5 instead of 100",
                         "blog: balance.policy is random instead of p2c");
         assertThat(effects("defaults/applications", "{'queue-size':1}"))
                 .containsExactly("applications that set nothing themselves: queue-size is 1 instead of 100");
