@@ -55,6 +55,7 @@ final class AppArchitectureTest {
             "monitoring.metrics",
             "monitoring.accesslog",
             "monitoring.fleet",
+            "monitoring.problems",
             "monitoring.doctor",
             "monitoring.alert",
             "monitoring",

@@ -54,6 +54,11 @@ public record EventFanOut(List<MembershipEvents> listeners, Consumer<Runnable> r
     }
 
     @Override
+    public void problemsChanged(Member member, MemberProblems problems) {
+        toAll(events -> events.problemsChanged(member, problems));
+    }
+
+    @Override
     public void problemFound(String message) {
         toAll(events -> events.problemFound(message));
     }

@@ -61,6 +61,9 @@ public interface Membership extends MessageSender, AutoCloseable {
      */
     void condition(BackendCondition condition);
 
+    /** Tells all load balancers, also this member if it is one, what is wrong on this machine. Returns at once. Only a change is sent. */
+    void problems(MemberProblems problems);
+
     /**
      * Answers the {@link DrainRequest} of a backend. Returns at once. The answer may be lost; the backend repeats its
      * request every second.

@@ -54,6 +54,9 @@ public interface MembershipEvents {
     /** A load balancer has answered {@link Membership#inquire}. */
     default void placed(Placement placement) {}
 
+    /** A member of the current view, maybe this one, has told this load balancer what is wrong on its machine. May be repeated. */
+    default void problemsChanged(Member member, MemberProblems problems) {}
+
     /** A problem for the status page; one line, reported once for each change. */
     default void problemFound(String message) {}
 

@@ -1,6 +1,8 @@
 package io.scrimplb.membership;
 
 import java.net.InetSocketAddress;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -28,4 +30,13 @@ public interface TrustPort {
 
     /** @param claims {@link Claims#UNLIMITED} for a member with the secret */
     record Proof(CredentialRef credential, Claims claims) {}
+
+    /** The machines that have lately tried to join with a credential of this cluster that no longer counts. */
+    List<LockedOut> lockedOut();
+
+    /**
+     * @param name as the machine says
+     * @param expired when its token has expired; empty if it was revoked
+     */
+    record LockedOut(CredentialRef credential, String name, String address, Optional<Instant> expired) {}
 }

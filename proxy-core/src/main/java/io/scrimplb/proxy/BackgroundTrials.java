@@ -224,7 +224,7 @@ final class BackgroundTrials implements VersionProbes {
             if (endpoint.state().shouldLogFault(reason.description(), loop.now())) {
                 log.warn(
                         "{} of {} {}; it gets no new clients until it works again",
-                        Endpoint.label(endpoint.address()),
+                        endpoint.shown(),
                         upstream.name(),
                         reason.description());
             }

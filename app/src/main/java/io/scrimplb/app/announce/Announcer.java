@@ -192,6 +192,15 @@ public final class Announcer implements Feature, MembershipEvents {
         return new DrainControl(conditions, drains);
     }
 
+    /** Runs a short task once a second, on the thread that measures the load, until this process leaves. */
+    public void everySecond(Runnable task) {
+        hostLoad.every(Duration.ofSeconds(1), task);
+    }
+
+    boolean mayBeStopped(Application endpoint) {
+        return conditions.mayBeStopped(endpoint.identity());
+    }
+
     ApplicationChecks checks() {
         return checks;
     }
@@ -238,8 +247,10 @@ public final class Announcer implements Feature, MembershipEvents {
         if (!measuring) {
             measuring = true;
             HostLoadMeter meter = new HostLoadMeter();
-            hostLoad.every(Duration.ofSeconds(1), () -> meter.measure().ifPresent(conditions::load));
-            hostLoad.every(Duration.ofSeconds(1), () -> conditions.failing(local.failing()));
+            hostLoad.every(Duration.ofSeconds(1), () -> {
+                meter.measure().ifPresent(conditions::load);
+                conditions.failing(local.failing());
+            });
         }
     }
 

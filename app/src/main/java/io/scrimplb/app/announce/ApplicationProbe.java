@@ -133,7 +133,7 @@ final class ApplicationProbe implements AutoCloseable {
                     application.name(),
                     tried.stream().map(AddressText::of).collect(Collectors.joining(" or ")),
                     reason,
-                    tried.size() == 1
+                    tried.size() == 1 && !tried.get(0).getAddress().isLoopbackAddress()
                             ? "start it, let it listen on that address, or set advertise-address"
                             : "start it, or correct its port");
         }

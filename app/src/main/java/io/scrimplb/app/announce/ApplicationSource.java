@@ -14,13 +14,19 @@ public interface ApplicationSource extends AutoCloseable {
      * read keeps its last applications, and adds a problem.
      *
      * @param problems one line each
+     * @param warnings the same for what keeps no application from working as it is written
      */
-    record Contents(List<ApplicationConfig> applications, List<String> problems) {
+    record Contents(List<ApplicationConfig> applications, List<String> problems, List<String> warnings) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());
 
         public Contents {
             applications = List.copyOf(applications);
             problems = List.copyOf(problems);
+            warnings = List.copyOf(warnings);
+        }
+
+        public Contents(List<ApplicationConfig> applications, List<String> problems) {
+            this(applications, problems, List.of());
         }
     }
 

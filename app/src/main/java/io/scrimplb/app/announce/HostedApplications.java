@@ -127,7 +127,14 @@ public final class HostedApplications {
             }
         }));
         // The deploys hear of an answer after the announcer has stored it.
-        return List.of(announcer, deploys, local, tunnels, following, Feature.onOpen(to -> to.addListener(changes)));
+        return List.of(
+                announcer,
+                deploys,
+                local,
+                tunnels,
+                new OwnProblems(role, announcer, audience, addresses, local),
+                following,
+                Feature.onOpen(to -> to.addListener(changes)));
     }
 
     /** Empty on a load balancer without applications, where a drain would only hit those that are added later. */

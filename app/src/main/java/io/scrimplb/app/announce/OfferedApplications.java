@@ -151,11 +151,12 @@ final class OfferedApplications {
     }
 
     /** The endpoints that the sources define, by the names of their applications. */
-    private Map<String, List<ApplicationConfig>> read(List<Problem> found) {
+    private Map<String, List<ApplicationConfig>> read(List<Problem> found, List<Problem> warnings) {
         List<ApplicationConfig> all = new ArrayList<>();
         origins = new HashMap<>();
         sources.forEach((name, present) -> {
             present.problems().forEach(problem -> found.add(new Problem(name, problem)));
+            present.warnings().forEach(warning -> warnings.add(new Problem(name, warning)));
             for (ApplicationConfig application : present.applications()) {
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
@@ -189,7 +190,8 @@ final class OfferedApplications {
 
     private synchronized boolean merge() {
         List<Problem> found = new ArrayList<>();
-        Map<String, List<ApplicationConfig>> definitions = read(found);
+        List<Problem> warnings = new ArrayList<>();
+        Map<String, List<ApplicationConfig>> definitions = read(found, warnings);
         Overlay.Result wanted = overlay.apply(definitions);
         List<ApplicationConfig> all = new ArrayList<>(wanted.announced());
         all.addAll(wanted.hidden());
@@ -219,6 +221,10 @@ final class OfferedApplications {
                                 why -> found.add(new Problem(source, "application " + one.name() + ": " + why))));
             }
         }
+        // What is written there is not in force, and it may be a protection.
+        found.replaceAll(Problem::error);
+        found.addAll(warnings);
+        found.replaceAll(Problem::apart);
         problems.set(found).begun().forEach(problem -> log.warn("{}", problem.message()));
         List<Application> applications = wanted.announced().stream()
                 .map(one -> placed.get(place(one)))

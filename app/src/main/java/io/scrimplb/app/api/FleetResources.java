@@ -1,6 +1,7 @@
 package io.scrimplb.app.api;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.feature.admin.Access;
 import io.scrimplb.app.feature.admin.AdminRequest;
@@ -15,6 +16,7 @@ import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.StreamSupport;
 
 /** What can be read about the whole cluster, from any load balancer. Thread-safe. */
 public final class FleetResources {
@@ -32,7 +34,10 @@ public final class FleetResources {
     public List<Resource> all() {
         List<Resource> resources = new ArrayList<>();
         for (FleetPart part : FleetPart.values()) {
-            if (part != FleetPart.EVENTS && part != FleetPart.HISTORY && part != FleetPart.LOG) {
+            if (part != FleetPart.EVENTS
+                    && part != FleetPart.HISTORY
+                    && part != FleetPart.LOG
+                    && part != FleetPart.PROBLEMS) {
                 resources.add(new Resource(
                         "GET",
                         API + part.label(),
@@ -40,6 +45,7 @@ public final class FleetResources {
                         request -> reply(fleet.read(part, argument(part, request)))));
             }
         }
+        resources.add(new Resource("GET", API + FleetPart.PROBLEMS.label(), Access.READ, this::problems));
         resources.add(new Resource("GET", API + "applications/{name}", Access.READ, this::application));
         resources.add(new Resource("GET", API + FleetPart.EVENTS.label(), Access.READ, this::events));
         // Viewers do not get the addresses of clients.
@@ -64,6 +70,20 @@ public final class FleetResources {
             return reply(answer);
         }
         return Reply.text(404, "there is no application of that name; GET " + API + "applications lists them");
+    }
+
+    private Reply problems(AdminRequest request) throws JsonProcessingException {
+        String limit = request.parameter("limit").orElse("999999999");
+        if (!limit.matches("[0-9]{1,9}")) {
+            return Reply.text(400, "limit is a number of problems");
+        }
+        ObjectNode all = fleet.read(FleetPart.PROBLEMS, "");
+        ObjectNode answer = all.objectNode().setAll(all);
+        ArrayNode first = answer.putArray(FleetPart.PROBLEMS.label());
+        StreamSupport.stream(all.path(FleetPart.PROBLEMS.label()).spliterator(), false)
+                .limit(Integer.parseInt(limit))
+                .forEach(first::add);
+        return reply(answer);
     }
 
     private Reply log(AdminRequest request) throws JsonProcessingException {

@@ -30,9 +30,10 @@ public final class ReloadResource {
 
     private static Reply reply(Reload result) {
         List<String> lines = new ArrayList<>();
-        lines.add(result.applied() ? "reloaded" : "not reloaded, the present configuration stays:");
-        if (!result.needRestart().isEmpty()) {
-            lines.add("these changes need a restart: " + String.join(", ", result.needRestart()));
+        if (result.needRestart().isEmpty()) {
+            lines.add(result.applied() ? "reloaded" : "not reloaded, the present configuration stays:");
+        } else {
+            lines.add("only partly in force; these changes need a restart: " + String.join(", ", result.needRestart()));
         }
         if (result.applied() && !result.errors().isEmpty()) {
             lines.add("these errors keep applications from changing:");

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.scrimplb.app.certificates.CertificateStatus;
 import io.scrimplb.app.feature.admin.AdminSources;
 import io.scrimplb.app.monitoring.fleet.AdminStatus;
+import io.scrimplb.app.monitoring.fleet.ProblemJson;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -73,9 +74,10 @@ public final class StatusJson {
             out.writeArrayFieldStart("problems");
             for (Problem problem : status.problems()) {
                 out.writeStartObject();
-                out.writeStringField("object", problem.object());
-                out.writeStringField("message", problem.message());
-                out.writeStringField("since", problem.since().toString());
+                for (Map.Entry<String, String> field :
+                        ProblemJson.fields(problem).entrySet()) {
+                    out.writeStringField(field.getKey(), field.getValue());
+                }
                 out.writeEndObject();
             }
             out.writeEndArray();

@@ -23,6 +23,9 @@ public record CertificateStatus(
         @Nullable Instant notAfter,
         @Nullable String sourceProblem,
         @Nullable String expiry) {
+    /** What the source says while the first order is on its way, and has not failed. */
+    public static final String BEING_ORDERED = "is being ordered";
+
     public CertificateStatus {
         hosts = List.copyOf(hosts);
     }

@@ -88,7 +88,7 @@ final class ApplicationReport {
                 out,
                 "PROBLEMS",
                 view.problems().stream()
-                        .map(StatusView.ReportedProblem::message)
+                        .map(StatusView.ReportedProblem::sentence)
                         .toList());
         List<String> failures = new ArrayList<>();
         all.path("requests").forEach(request -> failures.add(LogsCommand.line(request)));

@@ -1,17 +1,11 @@
 package io.scrimplb.app.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.app.config.ClusterConfig;
-import io.scrimplb.app.config.DockerConfig;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.monitoring.fleet.StatusView;
 import io.scrimplb.app.monitoring.fleet.StatusView.App;
 import io.scrimplb.app.monitoring.fleet.StatusView.Member;
-import io.scrimplb.app.monitoring.fleet.StatusView.ReportedProblem;
-import io.scrimplb.membership.Role;
-import java.io.IOException;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Optional;
@@ -24,6 +18,9 @@ import picocli.CommandLine.Model.OptionSpec;
 final class StatusCommand implements Callable<Integer> {
     /** Rows of each table, so that all of it fits on a screen. */
     private static final int MAX_ROWS = 12;
+
+    /** Problems matter more than the size of a screen. */
+    private static final int MAX_PROBLEMS = 100;
 
     private final CommandContext context;
     private final CommandSpec spec;
@@ -71,9 +68,7 @@ final class StatusCommand implements Callable<Integer> {
             return ExitCode.OK;
         }
         ObjectNode all = reader.read();
-        if (!reader.ofBackend() && all.path("problems") instanceof ArrayNode problems) {
-            ProcessSearch.of(loaded, Role.BACKEND).all().forEach(backend -> addContainerProblems(backend, problems));
-        }
+
         StatusView fleet = StatusView.read(reader.ofBackend(), all);
         String sentence = fleet.backend() ? backendSentence(fleet) : StatusSummary.sentence(fleet);
         process.find(BanCommands.BANS + "?limit=0")
@@ -83,27 +78,11 @@ final class StatusCommand implements Callable<Integer> {
         if (json.getValue() == null) {
             print(fleet, sentence);
             printBans(all.path("bans"));
-            if (!all.path("secured").asBoolean(true)) {
-                context.out().println();
-                context.out().println("Warning: " + ClusterConfig.OPEN_WARNING);
-            }
+
         } else {
             context.out().println(all.put("summary", sentence).toPrettyString());
         }
         return ExitCode.OK;
-    }
-
-    /** Only a backend knows why a container is not served, but beside a load balancer nobody asks it. */
-    private static void addContainerProblems(AdminClient backend, ArrayNode problems) {
-        try {
-            for (JsonNode problem : backend.get("/api/v1/status").json().path("problems")) {
-                if (problem.path("object").asText().equals(DockerConfig.NAME)) {
-                    problems.add(problem);
-                }
-            }
-        } catch (IOException ignored) {
-            // The load balancer reports a backend that does not answer.
-        }
     }
 
     private void print(StatusView fleet, String sentence) {
@@ -138,10 +117,13 @@ final class StatusCommand implements Callable<Integer> {
         if (!fleet.problems().isEmpty()) {
             out.println();
             out.println("PROBLEMS");
-            for (ReportedProblem problem : first(fleet.problems())) {
-                out.println("- " + problem.object() + ": " + problem.message());
+            fleet.problems().stream()
+                    .limit(MAX_PROBLEMS)
+                    .forEach(problem ->
+                            out.println("- " + (problem.error() ? "error: " : "warning: ") + problem.sentence()));
+            if (fleet.problems().size() > MAX_PROBLEMS) {
+                out.println("… and " + (fleet.problems().size() - MAX_PROBLEMS) + " more");
             }
-            more(fleet.problems(), out);
         }
         if (fleet.backend()) {
             out.println();

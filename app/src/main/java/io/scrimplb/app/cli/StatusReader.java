@@ -40,8 +40,10 @@ final class StatusReader {
         return all;
     }
 
-    /** The traffic, without members. */
+    /** The traffic and the problems, without members. */
     StatusView traffic() {
-        return StatusView.read(backend, process.get(API + "applications"));
+        ObjectNode all = (ObjectNode) process.get(API + "applications");
+        return StatusView.read(
+                backend, all.set("problems", process.get(API + "problems").path("problems")));
     }
 }

@@ -27,9 +27,8 @@ final class AlertSchema {
     static final Key<Duration> AFTER = Key.of(
                     "after",
                     ScalarTypes.duration(Duration.ofSeconds(1), Duration.ofDays(1)),
-                    "How long something has to be wrong before it is an incident. Should be longer than a restart of"
-                            + " your applications.")
-            .defaultsTo("60s");
+                    "How long something has to be wrong before it is an incident. Raise it if restarts of your applications should cause no alert.")
+            .defaultsTo("5s");
 
     static final ObjectType ALERTS = ObjectType.implied(WEBHOOKS, AFTER);
 

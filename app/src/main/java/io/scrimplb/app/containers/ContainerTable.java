@@ -36,7 +36,10 @@ final class ContainerTable {
     /** A container that still runs so long after a signal has ignored it. */
     static final Duration SIGNAL_IGNORED = Duration.ofMinutes(2);
 
-    /** A container that is not ready for so long is a problem. */
+    /** A container that accepts no connection for so long is a problem. */
+    static final Duration SILENT = Duration.ofSeconds(5);
+
+    /** The same for one whose own health check has not passed yet. */
     static final Duration SLOW = Duration.ofSeconds(60);
 
     /** A port of one run of a container. */
@@ -343,12 +346,13 @@ final class ContainerTable {
             return Optional.of("this backend has no route to it; publish its port (-p 127.0.0.1::" + port
                     + "), or run the backend in a container in the same network");
         }
-        return tried == null || !late
+        return tried == null || now.isBefore(entry.since.plus(SILENT))
                 ? Optional.empty()
                 : Optional.of("it accepts no connections at "
                         + tried.stream()
                                 .map(way -> AddressText.of(way.address()))
                                 .collect(Collectors.joining(" or "))
-                        + "; let it listen on 0.0.0.0:" + port + ", or correct scrimp.port");
+                        + "; unless it is still starting, let it listen on 0.0.0.0:" + port
+                        + ", or correct scrimp.port");
     }
 }

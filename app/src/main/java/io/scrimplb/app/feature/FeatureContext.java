@@ -19,6 +19,7 @@ public final class FeatureContext {
     private final List<Supplier<List<String>>> catchUpChecks = new CopyOnWriteArrayList<>();
     private final List<MembershipEvents> listeners = new CopyOnWriteArrayList<>();
     private final List<Runnable> reloadListeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> checks = new CopyOnWriteArrayList<>();
     private final FailureLog failures = new FailureLog("listing problems");
     private final Problems problems = new Problems();
     private final Metrics metrics = new Metrics();
@@ -48,6 +49,16 @@ public final class FeatureContext {
                         new Problem("status", "some problems cannot be listed; please report the error in the log"));
             }
         });
+    }
+
+    /** @param check looks for problems that no event announces. Runs about once a second on a thread that the role has anyway, so it must be quick */
+    public void addCheck(Runnable check) {
+        checks.add(check);
+    }
+
+    /** Runs what {@link #addCheck} has got. */
+    public void runChecks() {
+        checks.forEach(failures::run);
     }
 
     /** @param check the reasons why {@code /readyz} has to fail now. Asked on any thread; must not block */

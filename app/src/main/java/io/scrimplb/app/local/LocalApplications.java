@@ -94,7 +94,13 @@ public final class LocalApplications implements Feature {
         return running == null ? text : running.withPaths(text);
     }
 
-    List<Problem> problems() {
+    /** The directories and sockets by their ports. Takes no lock. */
+    public Map<Integer, String> targets() {
+        LocalPorts running = ports;
+        return running == null ? Map.of() : running.targets();
+    }
+
+    public List<Problem> problems() {
         LocalPorts running = ports;
         return running == null ? List.of() : running.problems();
     }

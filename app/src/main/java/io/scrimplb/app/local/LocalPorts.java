@@ -124,6 +124,13 @@ final class LocalPorts {
                 .collect(Collectors.toSet());
     }
 
+    Map<Integer, String> targets() {
+        Map<Integer, String> targets = new HashMap<>();
+        current.forEach(
+                (served, port) -> targets.put(port.number(), served.target().label()));
+        return targets;
+    }
+
     String withPaths(String text) {
         String shown = text;
         for (Map.Entry<Served, LocalPort> one : current.entrySet()) {

@@ -7,7 +7,6 @@ import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.app.feature.peers.Peers;
 import io.scrimplb.app.monitoring.alert.Alerts;
 import io.scrimplb.app.monitoring.fleet.AdminStatus;
-import io.scrimplb.app.monitoring.fleet.LostLoadBalancers;
 import io.scrimplb.app.process.Worker;
 import java.time.Clock;
 import java.util.List;
@@ -18,12 +17,8 @@ import java.util.function.Supplier;
 /** Runs {@link Alerts} while the configuration has a webhook. Without one, they have no thread and load no class. Thread-safe. */
 public final class AlertFeature implements Feature {
     private final Supplier<AlertConfig> config;
-    private final Peers peers;
-    private final Clock clock;
-    private final Runnable startAlerts;
 
-    /** Always kept, so that a webhook which is added later learns of an earlier loss. */
-    private final LostLoadBalancers lost = new LostLoadBalancers();
+    private final Runnable startAlerts;
 
     private volatile Optional<Alerts> alerts = Optional.empty();
     private boolean running;
@@ -37,10 +32,9 @@ public final class AlertFeature implements Feature {
             Function<String, Worker> workers,
             Clock clock) {
         this.config = config;
-        this.peers = peers;
-        this.clock = clock;
+
         this.startAlerts = () -> {
-            Alerts created = new Alerts(status, config, shared, lost, peers, workers.apply("alerts"), clock);
+            Alerts created = new Alerts(status, config, shared, peers, workers.apply("alerts"), clock);
             created.start();
             alerts = Optional.of(created);
         };
@@ -48,7 +42,7 @@ public final class AlertFeature implements Feature {
 
     @Override
     public void open(FeatureContext context) {
-        peers.watch(Runnable::run, view -> lost.viewChanged(view, clock.instant()));
+
         context.onReload(this::update);
         context.addProblems(() -> {
             // A method reference would load the class.

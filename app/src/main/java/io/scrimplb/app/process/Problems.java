@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 
-/** The present problems of one source. A problem that lasts, with the same subject and message, keeps its first time. Thread-safe. */
+/** The present problems of one source. A problem that lasts, with the same subject and the same condition or else message, keeps its first time. Thread-safe. */
 public final class Problems implements Supplier<List<Problem>> {
     /** Problems that {@link #report} keeps. The oldest makes room. */
     static final int MAX_REPORTED = 20;
@@ -16,7 +16,13 @@ public final class Problems implements Supplier<List<Problem>> {
     /** How long {@link #recent} shows a problem. */
     public static final Duration RECENT = Duration.ofMinutes(10);
 
-    private record Key(Subject subject, String message) {}
+    private record Key(Subject subject, String what) {
+        static Key of(Problem problem) {
+            return new Key(
+                    problem.subject(),
+                    problem.condition().isEmpty() ? problem.summary() + problem.message() : problem.identity());
+        }
+    }
 
     /** What one call of {@link #set} has changed, for a source that logs it. */
     public record Change(List<Problem> begun, List<Problem> ended) {}
@@ -27,8 +33,9 @@ public final class Problems implements Supplier<List<Problem>> {
     public synchronized Change set(Collection<Problem> all) {
         Map<Key, Problem> next = new LinkedHashMap<>();
         for (Problem problem : all) {
-            Key key = new Key(problem.subject(), problem.message());
-            next.putIfAbsent(key, present.getOrDefault(key, problem));
+            Key key = Key.of(problem);
+            Problem known = present.get(key);
+            next.putIfAbsent(key, known == null ? problem : problem.seenAt(known.since()));
         }
         Change change = new Change(without(next, present), without(present, next));
         present = next;
@@ -42,7 +49,7 @@ public final class Problems implements Supplier<List<Problem>> {
 
     /** Adds a problem whose end nobody reports, or renews its time. For a source that does not call {@link #set}. */
     public synchronized void report(Problem problem) {
-        Key key = new Key(problem.subject(), problem.message());
+        Key key = Key.of(problem);
         present.remove(key);
         present.put(key, problem);
         if (present.size() > MAX_REPORTED) {

@@ -51,6 +51,13 @@ public final class SocketTable {
 
     /** The TCP sockets that listen on a port. Empty if the tables cannot be read. */
     public static List<Entry> listeners(int port) {
+        return listeners().stream()
+                .filter(entry -> entry.local().getPort() == port)
+                .toList();
+    }
+
+    /** All TCP sockets that listen. Empty if the tables cannot be read. */
+    static List<Entry> listeners() {
         List<Entry> found = new ArrayList<>();
         for (String table : List.of("tcp", "tcp6")) {
             try {
@@ -61,7 +68,7 @@ public final class SocketTable {
                 return List.of();
             }
         }
-        return found.stream().filter(entry -> entry.local().getPort() == port).toList();
+        return found;
     }
 
     /** The listeners that may get a connection to an address of this host. As in the kernel, an exact address beats a wildcard. */

@@ -1,71 +1,79 @@
 package io.scrimplb.app.routing;
 
-import io.scrimplb.app.config.LoginConfig;
-import io.scrimplb.app.process.Problem;
-import io.scrimplb.app.process.Subject;
+import io.scrimplb.app.process.ConnectProbe;
+import io.scrimplb.app.process.PortWatch;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.UnhealthyEndpoint;
+import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.ConnectFailures;
-import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
-import java.time.Instant;
-import java.util.ArrayList;
+import java.net.InetSocketAddress;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** The problems that the proxy has with endpoints, for the status. One for each endpoint. */
+/** Says why endpoints do not work, and what helps. Each cause continues a sentence that begins with the endpoint. Stateless. */
 public final class EndpointProblems {
+    /** How the cause for an endpoint begins that cannot be reached. */
+    public static final String UNREACHABLE = EjectionReason.UNREACHABLE.description();
+
+    private static final String START = "start the application, or correct its port";
+
     private EndpointProblems() {}
 
-    public static List<Problem> of(ProxyEngine proxy) {
-        List<Problem> problems = of(proxy.refusedEndpoints(), proxy.failing(), proxy.unhealthy());
-        for (UnhealthyEndpoint one : proxy.failedToStart()) {
-            problems.add(problem(
-                    one.application(),
-                    one.address() + " " + one.reason() + ": scrimp status on its machine says why",
-                    one.since()));
-        }
-        return problems;
+    /** What the proxy has found, by the application, a blank, and the address. */
+    public static Map<String, String> causes(ProxyEngine proxy) {
+        Map<String, String> causes = causes(proxy.refusedEndpoints(), proxy.failing(), proxy.unhealthy());
+        proxy.failedToStart()
+                .forEach(one -> causes.put(
+                        one.application() + ' ' + one.address(),
+                        one.reason() + ": scrimp status on its machine says why"));
+        return causes;
     }
 
-    static List<Problem> of(
+    /** A later cause says more than an earlier one. */
+    static Map<String, String> causes(
             Map<String, Set<String>> refused, List<FailingEndpoint> failing, List<UnhealthyEndpoint> unhealthy) {
-        List<Problem> problems = new ArrayList<>();
-        Set<String> named = new HashSet<>();
-        refused.forEach((application, addresses) -> addresses.forEach(address -> {
-            named.add(application + "@" + address);
-            problems.add(problem(application, address + " " + ConnectFailures.ADMIN_ADDRESS, Instant.now()));
-        }));
-        for (UnhealthyEndpoint endpoint : unhealthy) {
-            if (!named.add(endpoint.application() + "@" + endpoint.address())) {
-                continue;
-            }
-            problems.add(problem(
-                    endpoint.application(),
-                    endpoint.address() + " fails its health check: " + endpoint.reason()
-                            + (endpoint.used()
-                                    ? "; all of its endpoints do, so they are used anyway: correct the application, or"
-                                            + " its key health if the check is wrong"
-                                    : ""),
-                    endpoint.since()));
+        Map<String, String> causes = new HashMap<>();
+        for (FailingEndpoint one : failing) {
+            causes.put(one.application() + ' ' + one.address(), one.reason().description() + ": " + remedy(one));
         }
-        for (FailingEndpoint endpoint : failing) {
-            // If its health check fails too, that says more. A login reports by itself when its url fails.
-            if (!named.contains(endpoint.application() + "@" + endpoint.address())
-                    && !endpoint.application().startsWith(LoginConfig.UPSTREAM)) {
-                problems.add(problem(
-                        endpoint.application(),
-                        endpoint.address() + " " + endpoint.reason().description() + ": " + remedy(endpoint),
-                        endpoint.since()));
-            }
+        for (UnhealthyEndpoint one : unhealthy) {
+            causes.put(
+                    one.application() + ' ' + one.address(),
+                    "fails its health check: " + one.reason()
+                            + (one.used() ? "; all of its endpoints do, so they are used anyway: " : "; ")
+                            + "correct the application, or its key health if the check is wrong");
         }
-        return problems;
+        refused.forEach((application, addresses) ->
+                addresses.forEach(address -> causes.put(application + ' ' + address, ConnectFailures.ADMIN_ADDRESS)));
+        return causes;
+    }
+
+    /**
+     * The cause for what a {@link PortWatch} has found.
+     *
+     * @param here whether the application runs on the machine that has looked
+     */
+    public static String cause(PortWatch.Silence silence, InetSocketAddress address, boolean here) {
+        String host = address.getAddress().getHostAddress();
+        if (silence.instead().isPresent()) {
+            return UNREACHABLE + " at " + host + ", because the application listens only on "
+                    + silence.instead().get().getHostAddress() + ": let it listen on " + host + " too";
+        }
+        if (here || PortWatch.isLocal(address.getAddress())) {
+            return UNREACHABLE + ", because nothing listens there: " + START;
+        }
+        return UNREACHABLE
+                + (silence.result() == ConnectProbe.Result.REFUSED
+                        ? ": start the application there, let it listen on " + host + ", or correct its port"
+                        : ", because " + host + " " + silence.result().text()
+                                + ": check that this host runs, and open port " + address.getPort()
+                                + " in its firewall");
     }
 
     /** Why endpoints are ejected or unhealthy, by their application, a blank, and their address. */
@@ -81,26 +89,21 @@ public final class EndpointProblems {
         return reasons;
     }
 
-    private static Problem problem(String application, String message, Instant since) {
-        return new Problem(Subject.application(application), message, since);
-    }
-
     private static String remedy(FailingEndpoint endpoint) {
         InetAddress host =
                 IpLiteral.parse(endpoint.address().replaceFirst(":[0-9]+$", "")).orElse(null);
-        boolean tunnelled = TunnelAddress.is(host);
-        // An application of this machine is also found at loopback.
-        boolean here = host != null && (host.isLoopbackAddress() || HostAddresses.isLocal(host));
         return switch (endpoint.reason()) {
+            // A tunnel and this machine find an application at loopback too.
             case UNREACHABLE ->
-                tunnelled
-                        ? "it is behind a tunnel; run scrimp doctor there"
-                        : here
-                                ? "start the application, or correct its port"
-                                : "start the application there, or let it listen on that address";
-            case HANDSHAKE -> "check its certificate and backend-tls";
+                host == null || TunnelAddress.is(host) || PortWatch.isLocal(host)
+                        ? START
+                        : "start the application there, let it listen on " + host.getHostAddress()
+                                + ", and open its port in the firewall";
+            case HANDSHAKE ->
+                "check its certificate and backend-tls, or set its protocol to http if it does not speak https";
             case SILENT -> "restart the application there";
-            case ERRORS, CLOSING -> "look at the application's log there";
+            case CLOSING -> "look at the application's log there, or set its protocol to https if it speaks that";
+            case ERRORS -> "look at the application's log there";
         };
     }
 }

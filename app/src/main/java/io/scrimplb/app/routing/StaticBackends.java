@@ -2,6 +2,8 @@ package io.scrimplb.app.routing;
 
 import io.scrimplb.app.config.StaticBackendConfig;
 import io.scrimplb.app.config.schema.HostPort;
+import io.scrimplb.app.process.Problem;
+import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.routing.registry.StaticApplication;
 import io.scrimplb.seed.io.IpLiteral;
@@ -14,11 +16,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -49,8 +51,8 @@ public final class StaticBackends implements AutoCloseable {
     private final Consumer<List<StaticApplication>> changed;
     private final Worker worker = Worker.named("static-names");
     private boolean repeating;
-    /** Used only by the worker. */
-    private final Set<String> failing = new HashSet<>();
+    /** Changed only by the worker. */
+    private final Set<String> failing = ConcurrentHashMap.newKeySet();
 
     private List<StaticBackendConfig> configured = List.of();
     private Map<String, List<InetAddress>> known = Map.of();
@@ -155,6 +157,17 @@ public final class StaticBackends implements AutoCloseable {
             }
             return List.of();
         }
+    }
+
+    /** The host names that were found before, and are not now. */
+    public List<Problem> problems() {
+        return failing.stream()
+                .filter(this::isKnown)
+                .map(
+                        name -> new Problem(
+                                new Subject("host name", name),
+                                "it is no longer found, so its last addresses stay in use: correct it in static-backends, or mend the name server"))
+                .toList();
     }
 
     private synchronized boolean isKnown(String name) {

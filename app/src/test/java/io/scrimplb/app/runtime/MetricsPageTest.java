@@ -49,6 +49,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -96,7 +97,7 @@ class MetricsPageTest {
         }
         traffic.conditions.add(new UpstreamCondition(
                 "blog", 1, List.of(new UpstreamCondition.OfEndpoint("web-1", endpoint.backend(), 3, facts))));
-        LoadBalancerMetrics.traffic(metrics, traffic);
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
         CertificateStatus certificate = new CertificateStatus(
                 "chain.pem", CertificateSource.FILE, List.of(), Instant.EPOCH, Instant.now(), null, null);
         LoadBalancerMetrics.certificates(metrics, () -> List.of(certificate));

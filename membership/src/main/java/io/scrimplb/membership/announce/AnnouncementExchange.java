@@ -9,6 +9,7 @@ import io.scrimplb.membership.CredentialRef;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
@@ -67,6 +68,7 @@ public final class AnnouncementExchange {
     private final WireCodec codec = new WireCodec();
     private final OwnAnnouncement own;
     private final OwnCondition condition = new OwnCondition();
+    private final ProblemSchedule problems = new ProblemSchedule();
     private final ProblemReports reports = new ProblemReports();
     private final LoggedProblems loggedMessages = new LoggedProblems();
     private final LoggedProblems loggedAnnouncements = new LoggedProblems();
@@ -113,6 +115,9 @@ public final class AnnouncementExchange {
             newLoadBalancers.forEach(this::announceTo);
         }
         condition.next().ifPresent(message -> newLoadBalancers.forEach(to -> deliver(to, message)));
+        if (merged || !newLoadBalancers.isEmpty()) {
+            problems.again(now);
+        }
         if (next.self().role() == Role.BACKEND) {
             return;
         }
@@ -161,6 +166,11 @@ public final class AnnouncementExchange {
         condition.set(next, now);
     }
 
+    /** Sets the problems of this member. {@link #runDue} sends them. */
+    public void problems(MemberProblems next, long now) {
+        problems.set(next, now);
+    }
+
     /** Answers a member that drains. */
     public void progress(String memberId, DrainProgress progress) {
         view.member(memberId).ifPresent(to -> deliver(to, new WireMessage.Progress(progress)));
@@ -191,6 +201,8 @@ public final class AnnouncementExchange {
     private void passOn(Member sender, WireMessage message) {
         if (message instanceof WireMessage.Report report) {
             events.reported(sender, report.problems());
+        } else if (message instanceof WireMessage.OwnProblems told) {
+            events.problemsChanged(sender, told.problems());
         } else if (message instanceof WireMessage.PeerMessage note) {
             events.received(sender, note.topic(), note.content());
         } else if (message instanceof WireMessage.Progress progress) {
@@ -236,6 +248,7 @@ public final class AnnouncementExchange {
     /** Sends the questions, reports and conditions that are due. */
     public void runDue(long now) {
         condition.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
+        problems.due(now).ifPresent(message -> loadBalancers().forEach(to -> deliver(to, message)));
         reports.due(now)
                 .forEach((id, report) -> view.member(id).ifPresent(to -> messages.send(to, codec.encode(report))));
         for (BackendTable.Question question : backends.due(now)) {
@@ -245,13 +258,18 @@ public final class AnnouncementExchange {
 
     /** When {@link #runDue} has something to do next; empty if never. */
     public OptionalLong nextDue() {
-        return Stream.of(backends.nextDue(), reports.nextDue(), condition.nextDue())
+        return Stream.of(backends.nextDue(), reports.nextDue(), condition.nextDue(), problems.nextDue())
                 .flatMapToLong(OptionalLong::stream)
                 .min();
     }
 
     /** A connection with a member opened. Its address may be new. */
     public void connected(Sender from, long now) {
+        if (view.member(from.id())
+                .filter(member -> member.role() == Role.LOAD_BALANCER)
+                .isPresent()) {
+            problems.again(now);
+        }
         if (backends.allowsMessage(from.id(), now)) {
             backends.connected(from.id(), from.facts()).ifPresent(known -> announced(from.id(), known));
             reports.repeat(from.id(), now);

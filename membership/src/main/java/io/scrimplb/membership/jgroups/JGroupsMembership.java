@@ -7,6 +7,7 @@ import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipException;
@@ -245,6 +246,11 @@ public final class JGroupsMembership implements Membership {
     public void condition(BackendCondition condition) {
 
         dispatcher.condition(condition);
+    }
+
+    @Override
+    public void problems(MemberProblems problems) {
+        dispatcher.problems(problems);
     }
 
     @Override

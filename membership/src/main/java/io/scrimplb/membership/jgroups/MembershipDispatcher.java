@@ -7,6 +7,7 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.EventFanOut;
 import io.scrimplb.membership.Member;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.announce.AnnouncementExchange;
@@ -157,6 +158,10 @@ final class MembershipDispatcher implements Receiver, AutoCloseable {
 
     void condition(BackendCondition condition) {
         run(() -> andSchedule(() -> exchange.condition(condition, millis())));
+    }
+
+    void problems(MemberProblems problems) {
+        run(() -> andSchedule(() -> exchange.problems(problems, millis())));
     }
 
     void progress(String backendId, DrainProgress progress) {

@@ -7,6 +7,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.scrimplb.membership.Applicant;
 import io.scrimplb.membership.CredentialRef;
+import io.scrimplb.membership.TrustPort;
 import io.scrimplb.membership.trust.EnrollmentClient;
 import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.trust.TrustException;
@@ -159,16 +160,40 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
 
     private void hello(Channel channel, ControlMessage.Hello hello) {
         if (handshakes.isRevoked(proof)) {
+            lockOut(hello.self(), false);
             refuse(RefusalReason.REVOKED, "");
             return;
         }
         JoinPolicy.Decision decision = policy.decide(hello, proof);
         if (decision.refusal() != null) {
+            if (decision.refusal() == RefusalReason.TOKEN_EXPIRED) {
+                lockOut(hello.self(), true);
+            }
             refuse(decision.refusal(), decision.detail());
             return;
         }
+        handshakes
+                .monitor()
+                .ifPresent(monitor -> monitor.lockedOut.accepted(hello.self().name(), remoteText()));
         writer.send(channel, policy.welcome(hello.versions(), handshakes.certificateFor(proof)));
         opened(hello.self(), decision.grant(), connection.remote());
+    }
+
+    private void lockOut(ControlMessage.Self other, boolean expired) {
+        VerifiedMember proved = proof;
+        if (proved != null && !connection.relayed()) {
+            var machine = new TrustPort.LockedOut(
+                    proved.credential(),
+                    other.name(),
+                    remoteText(),
+                    proved.grant().joinsUntil().filter(end -> expired));
+            handshakes.monitor().ifPresent(monitor -> monitor.lockedOut.refused(machine, System.nanoTime()));
+        }
+    }
+
+    private String remoteText() {
+        InetAddress remote = connection.remote();
+        return remote == null ? "an unknown address" : remote.getHostAddress();
     }
 
     private void welcome(ControlMessage.Welcome welcome) {

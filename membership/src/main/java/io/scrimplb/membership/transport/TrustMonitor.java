@@ -52,6 +52,8 @@ final class TrustMonitor implements TrustPort {
         }
     }
 
+    final LockedOutMachines lockedOut = new LockedOutMachines();
+
     private final Credentials credentials;
     private final Map<MemberConnection, Peer> peers = new HashMap<>();
     private final Map<Channel, Peer> tunnels = new ConcurrentHashMap<>();
@@ -83,6 +85,11 @@ final class TrustMonitor implements TrustPort {
     public Optional<Proof> proofOf(Member member) {
         return Optional.ofNullable(proofs.get(UUID.fromString(member.id())))
                 .map(proof -> new Proof(proof.credential(), proof.grant().claims()));
+    }
+
+    @Override
+    public List<LockedOut> lockedOut() {
+        return lockedOut.list(System.nanoTime());
     }
 
     /** A dialled address has answered with another secret. */

@@ -81,6 +81,8 @@ public final class WireCodec {
         } else if (message instanceof WireMessage.Condition condition) {
             json.put("type", "condition");
             ConditionJson.write(condition, json);
+        } else if (message instanceof WireMessage.OwnProblems own) {
+            ProblemsJson.write(own.problems(), json.put("type", "problems"));
         } else if (message instanceof WireMessage.Progress progress) {
             json.put("type", "progress");
             ConditionJson.write(progress.progress(), json);
@@ -164,6 +166,7 @@ public final class WireCodec {
             case "note" -> peerMessage(json);
             case "report" -> report(json);
             case "condition" -> ConditionJson.readCondition(json);
+            case "problems" -> ProblemsJson.read(json);
             case "progress" -> ConditionJson.readProgress(json);
             case "inquiry" -> InquiryJson.readInquiry(json);
             case "answer" -> InquiryJson.readAnswer(json);

@@ -6,6 +6,7 @@ import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.DrainRequest;
 import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Placement;
 import java.util.ArrayList;
 import java.util.List;
@@ -81,6 +82,9 @@ public sealed interface WireMessage {
      * @param sequence grows with every message; an older condition never replaces a newer one. At least 1
      */
     record Condition(long sequence, BackendCondition condition) implements WireMessage {}
+
+    /** A member tells a load balancer what is wrong on its machine. */
+    record OwnProblems(MemberProblems problems) implements WireMessage {}
 
     /** A load balancer answers the {@link DrainRequest} of a backend. */
     record Progress(DrainProgress progress) implements WireMessage {}

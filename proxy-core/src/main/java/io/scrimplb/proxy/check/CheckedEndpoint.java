@@ -270,7 +270,7 @@ final class CheckedEndpoint implements EndpointHealth.Checker {
         if (healthy == wasHealthy) {
             return;
         }
-        String address = Endpoint.label(endpoint.address());
+        String address = endpoint.shown();
         if (healthy) {
             if (logged) {
                 log.info("{} of {} passes its health check again", address, key.upstream());

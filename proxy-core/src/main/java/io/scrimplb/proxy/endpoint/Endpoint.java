@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.endpoint;
 
 import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,18 @@ public final class Endpoint {
     /** Whether nothing speaks against the endpoint. Balancers use the others only if there is no such endpoint. */
     public boolean fit() {
         return state.health().fit();
+    }
+
+    /** For the log: its address, or its member and its name if it is behind a tunnel, where the address is an invented one. */
+    public String shown() {
+        return TunnelAddress.is(address().getAddress())
+                ? key.member()
+                        + (name.isEmpty()
+                                        || name.equals(
+                                                Integer.toString(address().getPort()))
+                                ? ":" + address().getPort()
+                                : " " + name)
+                : label(address());
     }
 
     /** An address as users write it: {@code 10.0.0.3:8081}, {@code [fd00::3]:8081}, or the host name if it is not resolved. */

@@ -338,7 +338,7 @@ public final class EndpointSearch {
             log.warn(
                     "refused a response of {} at {}, which is not valid HTTP: {}{}; correct the application",
                     upstream().name(),
-                    endpoint == null ? "?" : endpoint.state().counters().backend(),
+                    endpoint == null ? "?" : endpoint.shown(),
                     fault,
                     excerpt.isEmpty() ? "" : ": \"" + excerpt + "\"");
         } else {

@@ -183,7 +183,10 @@ public final class Dialer {
         long before = shortageLoggedNanos.get();
         long now = System.nanoTime();
         if (remedy != null && now - before >= LOG_INTERVAL_NANOS && shortageLoggedNanos.compareAndSet(before, now)) {
-            log.warn("cannot connect to {}: {}", Endpoint.label(endpoint), remedy);
+            log.warn(
+                    "cannot connect to {}: {}",
+                    TunnelAddress.is(endpoint.getAddress()) ? "an endpoint behind a tunnel" : Endpoint.label(endpoint),
+                    remedy);
         }
     }
 

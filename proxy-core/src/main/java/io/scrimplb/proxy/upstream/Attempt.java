@@ -417,7 +417,7 @@ public final class Attempt {
                             ? "cannot connect to {} of {} by https: {}"
                             : "cannot connect to {} of {}: {}; check that the application runs there and listens on"
                                     + " that address",
-                    Endpoint.label(endpoint.address()),
+                    endpoint.shown(),
                     endpoint.key().upstream(),
                     reason);
         }

@@ -4,6 +4,7 @@ import io.scrimplb.app.certificates.CertificateEntry;
 import io.scrimplb.app.certificates.CertificateNames;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.certificates.CertificateSource;
+import io.scrimplb.app.certificates.CertificateStatus;
 import io.scrimplb.membership.Claims;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -76,7 +77,7 @@ final class CertificatePublisher {
         }
         for (String host : state.wanted().hosts()) {
             if (!shown.contains(host)) {
-                entries.add(CertificateEntry.missing(host, problem(host).orElse("is being ordered")));
+                entries.add(CertificateEntry.missing(host, problem(host).orElse(CertificateStatus.BEING_ORDERED)));
             }
         }
         state.wanted().refused().forEach((host, why) -> {

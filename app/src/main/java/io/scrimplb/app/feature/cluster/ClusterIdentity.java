@@ -16,6 +16,8 @@ import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +36,9 @@ public final class ClusterIdentity {
     /** Secrets that a load balancer keeps. A machine that has missed more rotations needs a new invitation. */
     static final int MAX_SECRETS = 64;
 
+    /** A token that ends within this time is a problem. */
+    public static final Duration NEAR_END = Duration.ofDays(7);
+
     private static final Logger log = LoggerFactory.getLogger(ClusterIdentity.class);
 
     private final ClusterConfig configured;
@@ -43,6 +48,7 @@ public final class ClusterIdentity {
     private final Map<ClusterSecret, ApiTokenKey> apiTokenKeys = new ConcurrentHashMap<>();
     private volatile Runnable rotated = () -> {};
     private volatile SavedCredential saved;
+    private volatile boolean unsaved;
     private volatile @Nullable Credentials credentials;
 
     private ClusterIdentity(
@@ -261,18 +267,38 @@ public final class ClusterIdentity {
         }
         try {
             next.write(directory);
+            unsaved = false;
             problems.set(List.of());
         } catch (IOException e) {
             String why =
                     "the credential of this machine cannot be saved in " + directory.path() + ": " + IoErrorText.text(e)
                             + "; after a restart it may need a new invitation, so let this user write there";
             log.warn(why);
+            unsaved = true;
             // A machine without a disk is no fault while its configuration still lets it in.
             problems.set("credential", secrets().size() > 1 || remembersLoadBalancers() ? List.of(why) : List.of());
         }
     }
 
     public List<Problem> problems() {
-        return problems.get();
+        if (directory != null && !unsaved) {
+            return problems.get();
+        }
+        // With a state directory, the backend has a credential of its own, which outlasts the token.
+        Instant now = Instant.now();
+        return Stream.concat(
+                        problems.get().stream(),
+                        configured
+                                .joinToken()
+                                .flatMap(token -> token.grant().joinsUntil())
+                                .filter(end -> end.isBefore(now.plus(NEAR_END)))
+                                .map(
+                                        end -> new Problem(
+                                                "credential",
+                                                "its join-token " + (now.isBefore(end) ? "expires" : "has expired")
+                                                        + " at " + end
+                                                        + ", and it can save no credential of its own, so it cannot join after a later restart: give it a state directory that it can write, or a new token from 'scrimp token create'"))
+                                .stream())
+                .toList();
     }
 }

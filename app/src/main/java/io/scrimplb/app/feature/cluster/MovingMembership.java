@@ -8,6 +8,7 @@ import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.MembershipStats;
@@ -242,6 +243,11 @@ public final class MovingMembership implements Membership {
     @Override
     public void condition(BackendCondition condition) {
         current.condition(condition);
+    }
+
+    @Override
+    public void problems(MemberProblems problems) {
+        current.problems(problems);
     }
 
     @Override

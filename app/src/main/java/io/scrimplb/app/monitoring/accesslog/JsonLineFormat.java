@@ -5,6 +5,7 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.format.DateTimeFormatter;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,6 +53,13 @@ final class JsonLineFormat implements LineFormat {
 
     private final TimestampFormat time = new TimestampFormat(DateTimeFormatter.ofPattern("uuuu-MM-dd'T'"));
 
+    private final UnaryOperator<String> labels;
+
+    /** @param labels says what people call the endpoint at an address */
+    JsonLineFormat(UnaryOperator<String> labels) {
+        this.labels = labels;
+    }
+
     private static byte[] ascii(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
@@ -71,7 +79,8 @@ final class JsonLineFormat implements LineFormat {
         number(BYTES_IN, accessRecord.bytesIn(), line);
         number(BYTES_OUT, accessRecord.bytesOut(), line);
         text(CLIENT_IP, accessRecord.clientAddress().getHostAddress(), line);
-        text(BACKEND, address(accessRecord.backend()), line);
+        String backend = address(accessRecord.backend());
+        text(BACKEND, backend == null ? null : labels.apply(backend), line);
         seconds(CONNECT, accessRecord.connectNanos(), line);
         seconds(FIRST_BYTE, accessRecord.firstByteNanos(), line);
         seconds(TOTAL, accessRecord.totalNanos(), line);

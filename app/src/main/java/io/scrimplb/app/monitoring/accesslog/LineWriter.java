@@ -1,9 +1,11 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import io.scrimplb.app.process.Problems;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
@@ -16,6 +18,9 @@ import org.slf4j.Logger;
  */
 final class LineWriter {
     static final Duration RETRY = Duration.ofSeconds(5);
+
+    /** Any thread may read it. */
+    final Problems problems = new Problems();
 
     private final LogTarget target;
     private final LongSupplier nanoTime;
@@ -81,6 +86,10 @@ final class LineWriter {
         }
         try {
             out = target.open();
+            if (!cutLine) {
+                // After a write that has failed, only a write shows that it works again.
+                problems.set(List.of());
+            }
             return true;
         } catch (IOException e) {
             fails(e);
@@ -91,6 +100,7 @@ final class LineWriter {
     private void works() {
         if (failed) {
             failed = false;
+            problems.set(List.of());
             log.info("access log: {} can be written again; {} lines were lost", target.name(), lost() - lostBefore);
             lostBefore = lost();
         }
@@ -99,6 +109,11 @@ final class LineWriter {
     private void fails(IOException cause) {
         close();
         retryAt = nanoTime.getAsLong() + RETRY.toNanos();
+        problems.set(
+                "access log",
+                List.of(
+                        target.name() + " cannot be written (" + IoErrorText.text(cause)
+                                + "), so its lines are lost: create the directory, make room, or let this user write there; then run 'scrimp reload'"));
         if (!failed) {
             failed = true;
             log.warn(

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.accesslog;
 
 import io.scrimplb.app.config.AccessLogConfig;
+import io.scrimplb.app.process.Problem;
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -56,11 +58,11 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
         this.thread.setDaemon(true);
     }
 
-    /** The configured log, not yet started; empty if it is off. */
-    public static Optional<QueuedAccessLog> of(AccessLogConfig config) {
+    /** The configured log, not yet started; empty if it is off. {@code labels} says what people call the endpoint at an address. */
+    public static Optional<QueuedAccessLog> of(AccessLogConfig config, UnaryOperator<String> labels) {
         return switch (config.format()) {
             case OFF -> Optional.empty();
-            case JSON -> Optional.of(new QueuedAccessLog(JsonLineFormat::new, writer(config)));
+            case JSON -> Optional.of(new QueuedAccessLog(() -> new JsonLineFormat(labels), writer(config)));
             case COMBINED -> Optional.of(new QueuedAccessLog(CombinedLineFormat::new, writer(config)));
         };
     }
@@ -115,6 +117,11 @@ public final class QueuedAccessLog implements AccessLog, AutoCloseable {
             overflowed.increment();
             LOG.debug("a record could not be formatted", e);
         }
+    }
+
+    /** That the log cannot be written, if so. */
+    List<Problem> problems() {
+        return writer.problems.get();
     }
 
     /** Records that were not written, since the start. */

@@ -66,6 +66,7 @@ public final class RequestLogs implements AccessLog, Feature {
         if (accessLog != null) {
             accessLog.start();
             context.onReload(accessLog::reopen);
+            context.addProblems(accessLog::problems);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.alert;
 
+import io.scrimplb.app.process.Problem;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -22,20 +23,18 @@ record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, boo
 
     /** What happened, in a few words. */
     String title() {
-        return finding.object() + " "
-                + (maintenance
-                        ? "is in maintenance"
-                        : ended.isPresent() ? "is well again" : finding.kind().title());
+        return maintenance
+                ? finding.object() + " is in maintenance"
+                : (ended.isPresent() ? "Solved: " : "") + finding.summary();
     }
 
     /** One sentence for people. */
     String text() {
-        return finding.object() + " "
-                + (maintenance
-                        ? "is in maintenance now. If it is still in trouble after that, you hear of it again"
-                        : ended.isPresent()
-                                ? finding.kind().end()
-                                // Another load balancer may have found it.
-                                : finding.message().isEmpty() ? finding.kind().title() : finding.message());
+        if (maintenance) {
+            return title() + " now. If it is still in trouble after that, you hear of it again";
+        }
+        return ended.isPresent() || finding.message().isEmpty()
+                ? title()
+                : Problem.sentence(finding.summary(), finding.message());
     }
 }

@@ -7,17 +7,14 @@ import io.scrimplb.app.feature.peers.PeerView;
 import io.scrimplb.app.feature.peers.Peers;
 import io.scrimplb.app.feature.peers.Topic;
 import io.scrimplb.app.monitoring.fleet.AdminStatus;
-import io.scrimplb.app.monitoring.fleet.LostLoadBalancers;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Problems;
-import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.process.Worker;
-import io.scrimplb.membership.Member;
+import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -25,15 +22,13 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Evaluates the status regularly, and notifies webhooks when an incident begins and ends. The load balancers of a cluster agree on who does it.
+ * Reads the list of problems regularly, and notifies webhooks when an incident begins and ends. The load balancers of a cluster agree on who does it.
  * Thread-safe; never blocks.
  */
 public final class Alerts implements AutoCloseable {
@@ -42,7 +37,7 @@ public final class Alerts implements AutoCloseable {
     private static final Duration LONGEST_INTERVAL = Duration.ofSeconds(5);
 
     /** Evaluations between the beginning of an incident and its alert. */
-    private static final int EVALUATIONS = 10;
+    private static final int EVALUATIONS = 5;
 
     /** If they take long. Each load balancer has to know who else sees an incident before one of them sends the alert. */
     private static final int MIN_EVALUATIONS = 4;
@@ -60,7 +55,7 @@ public final class Alerts implements AutoCloseable {
     private final Supplier<Optional<AdminStatus>> status;
     private final Supplier<AlertConfig> config;
     private final Supplier<SharedConfig> shared;
-    private final LostLoadBalancers lost;
+
     private final Peers peers;
     private final Topic<Collection<SharedIncident>> topic;
     private final Worker worker;
@@ -70,9 +65,9 @@ public final class Alerts implements AutoCloseable {
     private @Nullable BoundedHttpClient client;
 
     // Used only by the worker.
-    private final IncidentDetector detector = new IncidentDetector();
+
     private final ProblemIncidents problemIncidents = new ProblemIncidents();
-    private final MaintenanceSilencer maintenance = new MaintenanceSilencer();
+
     private final IncidentTable table = new IncidentTable();
     private Map<Webhook, WebhookQueue> queues = new HashMap<>();
     private boolean sharedIncidents;
@@ -82,20 +77,19 @@ public final class Alerts implements AutoCloseable {
      * The suppliers are asked at each evaluation.
      *
      * @param status empty until all applications in the cluster are known. Before, nothing is lost
-     * @param shared has the maintenance that operators have announced, which is no incident
+     * @param shared tells whether an incident has ended only because of maintenance
      */
     public Alerts(
             Supplier<Optional<AdminStatus>> status,
             Supplier<AlertConfig> config,
             Supplier<SharedConfig> shared,
-            LostLoadBalancers lost,
             Peers peers,
             Worker worker,
             Clock clock) {
         this.status = status;
         this.config = config;
         this.shared = shared;
-        this.lost = lost;
+
         this.peers = peers;
         this.topic = peers.topic("alerts", SharedIncident.CODEC);
         this.worker = worker;
@@ -131,7 +125,8 @@ public final class Alerts implements AutoCloseable {
         }
         AlertConfig settings = config.get();
         Instant now = clock.instant();
-        List<Finding> found = detect(view.self(), settled.get(), settings.after(), now);
+        List<Finding> found = problemIncidents.find(
+                view.self(), settled.get().problems(), ProblemIncidents.tenants(settled.get()), settings.after(), now);
         detectionNanos = System.nanoTime() - start;
 
         updateQueues(settings, view.self().name());
@@ -139,7 +134,7 @@ public final class Alerts implements AutoCloseable {
                 .flatMap(queue -> queue.problem().stream())
                 .toList());
         for (AlertMessage due : table.update(view.self().id(), found, others(view, now), settings.after(), now)) {
-            boolean silenced = due.ended().isPresent() && maintenance.isSilenced(due.finding());
+            boolean silenced = due.ended().isPresent() && isInMaintenance(due.finding(), now);
             AlertMessage message = silenced ? due.byMaintenance() : due;
             LOG.warn("{}", message.text());
             queues.values().forEach(queue -> queue.add(message));
@@ -147,21 +142,13 @@ public final class Alerts implements AutoCloseable {
         broadcast();
     }
 
-    private List<Finding> detect(Member self, AdminStatus current, Duration after, Instant now) {
-        SharedConfig overrides = shared.get();
-        List<Finding> found = new ArrayList<>(detector.find(current, now));
-        lost.find(now).forEach(member -> found.add(IncidentDetector.lostLoadBalancer(member)));
-        Set<String> covered = found.stream().map(Finding::object).collect(Collectors.toSet());
-        Predicate<Subject> inhibited = subject -> subject.kind().equals(Subject.APPLICATION)
-                ? detector.isDown(subject.name())
-                        || overrides
-                                .application(subject.name())
-                                .maintenance(now)
-                                .isPresent()
-                : covered.contains(subject.toString());
-        found.addAll(problemIncidents.find(
-                self, current.problems(), ProblemIncidents.tenants(current), inhibited, after, now));
-        return maintenance.silence(found, overrides, now);
+    private boolean isInMaintenance(Finding finding, Instant now) {
+        return switch (finding.kind()) {
+            case APPLICATION_LOST ->
+                shared.get().application(finding.subject()).maintenance(now).isPresent();
+            case LOAD_BALANCER_LOST -> shared.get().member(finding.subject(), finding.subject()) != AdminState.ENABLED;
+            case CERTIFICATE_NOT_RENEWED, PROBLEM -> false;
+        };
     }
 
     /** Keeps the queues of webhooks that are still wanted. A new one gets what is open: it may replace one with a wrong address or token. */

@@ -1,24 +1,21 @@
 package io.scrimplb.app.monitoring.alert;
 
+import io.scrimplb.app.process.Problem;
+
 /**
- * Something that is wrong now.
+ * Something that is wrong now. Its texts are those of the list of problems.
  *
  * @param subject identifies what is wrong among all of its kind, on every load balancer
- * @param name of the application, certificate or load balancer, as people and the shared configuration call it
- * @param message one sentence without a full stop; does not repeat the name
+ * @param message empty if only another load balancer knows it
  */
-record Finding(IncidentKind kind, String subject, String name, String message) {
+record Finding(
+        IncidentKind kind, String subject, String object, Problem.Severity severity, String summary, String message) {
     /** The same on all load balancers that find this. */
     String key() {
         return kind.label() + ' ' + subject;
     }
 
-    /** What is wrong, for people, such as {@code application blog}. */
-    String object() {
-        return kind.noun().isEmpty() ? name : kind.noun() + ' ' + name;
-    }
-
     Finding with(String otherMessage) {
-        return new Finding(kind, subject, name, otherMessage);
+        return new Finding(kind, subject, object, severity, summary, otherMessage);
     }
 }

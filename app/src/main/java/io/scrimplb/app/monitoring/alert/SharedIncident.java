@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.feature.peers.Codec;
+import io.scrimplb.app.process.Problem;
 import io.scrimplb.seed.io.JsonTrees;
 import java.time.DateTimeException;
 import java.time.Instant;
@@ -46,7 +47,9 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
             ObjectNode node = JSON.createObjectNode();
             node.put("kind", incident.finding.kind().name());
             node.put("subject", incident.finding.subject());
-            node.put("name", incident.finding.name());
+            node.put("object", incident.finding.object());
+            node.put("severity", incident.finding.severity().name());
+            node.put("summary", incident.finding.summary());
             node.put("state", incident.state.name());
             node.put("seen", incident.seen);
             node.put("since", incident.since.toString());
@@ -75,7 +78,9 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
                         Finding finding = new Finding(
                                 kind,
                                 node.path("subject").asText(),
-                                node.path("name").asText(),
+                                node.path("object").asText(),
+                                Problem.Severity.valueOf(node.path("severity").asText()),
+                                node.path("summary").asText(),
                                 "");
                         incidents.put(
                                 finding.key(),

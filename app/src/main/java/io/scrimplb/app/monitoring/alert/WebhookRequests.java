@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.alert;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.AlertConfig.Webhook;
+import io.scrimplb.app.process.Problem;
 import io.scrimplb.seed.io.JsonTrees;
 import java.net.http.HttpRequest;
 import java.net.http.HttpRequest.BodyPublishers;
@@ -33,6 +34,8 @@ final class WebhookRequests {
         body.put("kind", message.finding().kind().label());
         body.put("state", message.ended().isPresent() ? "ended" : "began");
         body.put("object", message.finding().object());
+        body.put("severity", message.finding().severity().label());
+        body.put("summary", message.finding().summary());
         body.put("text", message.text());
         body.put("began", message.began().toString());
         message.ended()
@@ -48,7 +51,9 @@ final class WebhookRequests {
     private static HttpRequest ntfy(HttpRequest.Builder request, AlertMessage message) {
         boolean over = message.ended().isPresent();
         return request.header("Title", ascii(message.title()))
-                .header("Priority", over ? "default" : "high")
+                .header(
+                        "Priority",
+                        over || message.finding().severity() == Problem.Severity.WARNING ? "default" : "high")
                 .header("Tags", over ? "white_check_mark" : "rotating_light")
                 .POST(BodyPublishers.ofString(message.text()))
                 .build();

@@ -1,7 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.monitoring.doctor.ConnectProbe.Result;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.app.process.ConnectProbe;
+import io.scrimplb.app.process.ConnectProbe.Result;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -39,19 +41,24 @@ public final class BackendChecks {
     private BackendChecks() {}
 
     public static Doctor of(Supplier<Snapshot> snapshot, SeedCheck seeds) {
-        return new Doctor(List.of(
-                new Check(KnownProblems.CLUSTER, () -> cluster(snapshot.get())),
-                new Check(SeedCheck.NAME, seeds::run),
-                new Check(EndpointCheck.NAME, () -> applications(snapshot.get())),
-                new Check(
-                        AuthCheck.NAME,
-                        () -> AuthCheck.run(
-                                snapshot.get().announcement().applications(), AuthCheck::listensEverywhere)),
-                new Check("memory", ProcessCheck::memory)));
+        return new Doctor(
+                () -> KnownProblems.of(snapshot.get().problems().stream()
+                        .map(KnownProblems::reported)
+                        .toList()),
+                List.of(
+                        new Check(KnownProblems.CLUSTER, () -> cluster(snapshot.get())),
+                        new Check(SeedCheck.NAME, seeds::run),
+                        new Check(EndpointCheck.NAME, () -> applications(snapshot.get())),
+                        new Check(
+                                AuthCheck.NAME,
+                                () -> AuthCheck.run(
+                                        snapshot.get().announcement().applications(), AuthCheck::listensEverywhere)),
+                        new Check("memory", ProcessCheck::memory)),
+                Doctor.LIMIT);
     }
 
     private static List<Diagnosis> cluster(Snapshot snapshot) {
-        List<Diagnosis> findings = new ArrayList<>(KnownProblems.of(KnownProblems.CLUSTER, snapshot.problems()));
+        List<Diagnosis> findings = new ArrayList<>();
         List<String> balancers = snapshot.view().members().stream()
                 .filter(member -> member.role() == Role.LOAD_BALANCER)
                 .map(member -> member.name() + " at " + AddressText.of(member.address()))
@@ -76,12 +83,13 @@ public final class BackendChecks {
                     "this backend offers none: name one with --app NAME=PORT, in applications, or in a file of"
                             + " application-config-dir"));
         }
+        Set<String> known = KnownProblems.applications(snapshot.problems());
         Map<List<InetSocketAddress>, List<String>> names = new LinkedHashMap<>();
         for (Application application : announced.applications()) {
             if (application.isStopped()) {
                 findings.add(Diagnosis.ok(
                         EndpointCheck.NAME, application.name() + " is stopped on purpose, and was not asked"));
-            } else if (application.hasPort()) {
+            } else if (application.hasPort() && !known.contains(application.name())) {
                 names.computeIfAbsent(snapshot.addresses().apply(application), key -> new ArrayList<>())
                         .add(application.name());
             }
@@ -102,6 +110,7 @@ public final class BackendChecks {
                                         .text() + " at "
                                 + addresses.stream().map(AddressText::of).collect(Collectors.joining(" and "))
                                 + (addresses.size() > 1
+                                                || addresses.get(0).getAddress().isLoopbackAddress()
                                         ? ": start it, or correct its port"
                                         : ": start it, let it listen " + where + ", or set advertise-address")));
             }
@@ -114,7 +123,7 @@ public final class BackendChecks {
                             answering.stream().sorted().limit(10).collect(Collectors.joining(", "))
                                     + (answering.size() == 1 ? " accepts" : " accept") + " connections"));
         }
-        findings.addAll(KnownProblems.of(EndpointCheck.NAME, snapshot.problems()));
+
         return findings;
     }
 }

@@ -6,18 +6,23 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Runs checks side by side, with a common time limit. Thread-safe. */
 public final class Doctor {
     /** For all checks together. A check that takes longer is reported as unknown. */
     public static final Duration LIMIT = Duration.ofSeconds(8);
+
+    /** Entries of the list of problems; the others are only counted. */
+    private static final int MAX_KNOWN = 100;
 
     /** Findings of one check; the others are only counted. */
     private static final int MAX_FINDINGS = 20;
@@ -28,6 +33,7 @@ public final class Doctor {
      */
     record Check(String name, Callable<List<Diagnosis>> body) {}
 
+    private final Callable<List<Diagnosis>> known;
     private final List<Check> checks;
     private final Duration limit;
     private @Nullable CompletableFuture<List<Diagnosis>> running;
@@ -37,6 +43,12 @@ public final class Doctor {
     }
 
     Doctor(List<Check> checks, Duration limit) {
+        this(List::of, checks, limit);
+    }
+
+    /** @param known the list of problems. It comes first, and no check says "ok" about a matter in which it has something */
+    Doctor(Callable<List<Diagnosis>> known, List<Check> checks, Duration limit) {
+        this.known = known;
         this.checks = List.copyOf(checks);
         this.limit = limit;
     }
@@ -78,9 +90,14 @@ public final class Doctor {
             long end = System.nanoTime() + limit.toNanos();
 
             checks.forEach(check -> started.add(Worker.callOnce("check", check.body())));
-            List<Diagnosis> findings = new ArrayList<>();
-            for (int i = 0; i < started.size(); i++) {
-                findings.addAll(shortened(await(checks.get(i).name(), started.get(i), end - System.nanoTime())));
+            started.add(Worker.callOnce("check", known));
+            List<Diagnosis> findings = new ArrayList<>(
+                    shortened(await("problems", started.get(checks.size()), end - System.nanoTime()), MAX_KNOWN));
+            Set<String> troubled = findings.stream().map(Diagnosis::check).collect(Collectors.toSet());
+            for (int i = 0; i < checks.size(); i++) {
+                shortened(await(checks.get(i).name(), started.get(i), end - System.nanoTime()), MAX_FINDINGS).stream()
+                        .filter(finding -> finding.level() != Diagnosis.Level.OK || !troubled.contains(finding.check()))
+                        .forEach(findings::add);
             }
             return findings;
         } finally {
@@ -89,12 +106,12 @@ public final class Doctor {
     }
 
     /** A machine that is off may be the cause of hundreds of findings. */
-    private static List<Diagnosis> shortened(List<Diagnosis> findings) {
-        int more = findings.size() - MAX_FINDINGS;
+    private static List<Diagnosis> shortened(List<Diagnosis> findings, int most) {
+        int more = findings.size() - most;
         if (more <= 0) {
             return findings;
         }
-        List<Diagnosis> first = new ArrayList<>(findings.subList(0, MAX_FINDINGS));
+        List<Diagnosis> first = new ArrayList<>(findings.subList(0, most));
         Diagnosis worst =
                 findings.stream().max(Comparator.comparing(Diagnosis::level)).orElseThrow();
         first.add(new Diagnosis(worst.check(), worst.level(), "and " + more + " more"));

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.monitoring.doctor.ConnectProbe.Result;
+import io.scrimplb.app.process.ConnectProbe;
+import io.scrimplb.app.process.ConnectProbe.Result;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.proxy.spec.TunnelAddress;
@@ -17,7 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Looks for applications that have no endpoint, or some that accept no connection. Stateless. */
+/** Looks for endpoints that accept no connection, and are not on the list of problems yet. Stateless. */
 final class EndpointCheck {
     static final String NAME = "applications";
 
@@ -34,7 +35,7 @@ final class EndpointCheck {
     /**
      * Connects to all endpoints.
      *
-     * @param reported problems that are known already; what they name is not reported again
+     * @param reported names of the applications that have a known problem; they are not reported again
      */
     static List<Diagnosis> run(List<ApplicationStatus> applications, Set<String> reported) {
         if (applications.isEmpty()) {
@@ -107,41 +108,23 @@ final class EndpointCheck {
     private static void evaluate(
             ApplicationStatus application, Map<String, Result> results, Set<String> reported, List<Diagnosis> to) {
         String name = application.name();
-        if (application.endpoints().isEmpty()) {
-            to.add(Diagnosis.fault(
-                    NAME,
-                    name
-                            + " has no endpoint, so clients get 503: run scrimp status on the machine that had it, or add it"
-                            + " again with scrimp add"));
-            return;
-        }
-        if (application.endpoints().stream().noneMatch(EndpointCheck::isWanted)) {
-            to.add(Diagnosis.warning(
-                    NAME,
-                    name + " has only endpoints that were taken out of service, so clients get 503: put one back"));
+        if (reported.contains(name)) {
             return;
         }
         for (EndpointStatus endpoint : application.endpoints()) {
             Result result = results.getOrDefault(endpoint.address(), Result.OPEN);
-            if (result != Result.OPEN && !isKnown(endpoint.address(), reported)) {
+            if (result != Result.OPEN && isWanted(endpoint)) {
                 to.add(Diagnosis.fault(
                         NAME,
-                        name + " " + result.text() + " at " + endpoint.address() + " (" + endpoint.member() + "): "
-                                + remedy(endpoint, result)));
+                        name + " " + result.text() + " at " + endpoint.label() + ": " + remedy(endpoint, result)));
             }
         }
     }
 
-    private static boolean isKnown(String endpoint, Set<String> reported) {
-        return reported.stream().anyMatch(message -> (" " + message).contains(" " + endpoint + " "));
-    }
-
     private static String remedy(EndpointStatus endpoint, Result result) {
-        if (TunnelAddress.is(address(endpoint.address()).getAddress())) {
-            return "it is behind a tunnel; run scrimp doctor there";
-        }
+
         InetAddress host = address(endpoint.address()).getAddress();
-        if (host.isLoopbackAddress() || HostAddresses.isLocal(host)) {
+        if (TunnelAddress.is(host) || host.isLoopbackAddress() || HostAddresses.isLocal(host)) {
             // An application of this machine is also found at loopback.
             return "start it, or correct its port";
         }

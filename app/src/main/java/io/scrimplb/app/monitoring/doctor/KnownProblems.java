@@ -1,56 +1,57 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import io.scrimplb.app.monitoring.fleet.StatusView.ReportedProblem;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 
-/**
- * Known problems as findings. The parts of the program find many problems by themselves, so that the doctor does not have
- * to look for them again. Stateless.
- */
+/** The list of problems as findings, in its own words. The checks add only what the list does not have. Stateless. */
 final class KnownProblems {
     static final String CLUSTER = "cluster";
     static final String ALERTS = "alerts";
-    private static final String DRAIN = "drain";
+    static final String REQUESTS = "requests";
 
     private KnownProblems() {}
 
-    /** The problems that belong to a check. */
-    static List<Diagnosis> of(String check, List<Problem> problems) {
-        List<Diagnosis> findings = new ArrayList<>();
-        for (Problem problem : problems) {
-            if (check(problem).equals(check)) {
-                String message = name(problem) + problem.message();
-                // A person did this on purpose.
-                findings.add(
-                        problem.subject().kind().equals(DRAIN)
-                                ? Diagnosis.warning(check, message)
-                                : Diagnosis.fault(check, message));
-            }
-        }
-        return findings;
+    static List<Diagnosis> of(List<ReportedProblem> problems) {
+        return problems.stream()
+                .map(problem -> new Diagnosis(
+                        check(problem),
+                        problem.error() ? Diagnosis.Level.FAULT : Diagnosis.Level.WARNING,
+                        problem.sentence()))
+                .toList();
     }
 
-    private static String check(Problem problem) {
-        return switch (problem.subject().kind()) {
-            case "listener" -> "ports";
-            case "application", DRAIN, "application-config-dir" -> EndpointCheck.NAME;
-            case "certificates", "certificate", "acme" -> "certificates";
+    static ReportedProblem reported(Problem problem) {
+        return new ReportedProblem(
+                problem.object(),
+                problem.severity() == Problem.Severity.ERROR,
+                problem.summary(),
+                problem.message(),
+                problem.state());
+    }
+
+    /** The names of the applications that have a problem. */
+    static Set<String> applications(List<Problem> problems) {
+        return problems.stream()
+                .map(Problem::subject)
+                .filter(subject -> subject.kind().equals(Subject.APPLICATION))
+                .map(Subject::name)
+                .collect(Collectors.toSet());
+    }
+
+    private static String check(ReportedProblem problem) {
+        return switch (problem.object().split(" ", 2)[0]) {
+            case "listener", "standard" -> "ports";
+            case Subject.APPLICATION -> problem.condition().equals(Problem.FAILING) ? REQUESTS : EndpointCheck.NAME;
+            case "drain", "application-config-dir", "docker" -> EndpointCheck.NAME;
+            case "certificates", "certificate", "acme" -> CertificateCheck.NAME;
             case "login" -> AuthCheck.NAME;
             case "webhook" -> ALERTS;
+            case "configuration", "restart", "shared" -> "configuration";
             default -> CLUSTER;
         };
-    }
-
-    private static String name(Problem problem) {
-        Subject subject = problem.subject();
-        // The line begins with the name of the check, which says nothing about a feature that has none of its own.
-        boolean evident = subject.name().isEmpty()
-                ? !check(problem).equals(CLUSTER)
-                        || subject.kind().equals(CLUSTER)
-                        || problem.message().contains(subject.kind())
-                : problem.message().contains(subject.name());
-        return evident ? "" : subject + ": ";
     }
 }

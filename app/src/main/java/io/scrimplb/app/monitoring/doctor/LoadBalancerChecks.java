@@ -6,13 +6,10 @@ import io.scrimplb.app.monitoring.doctor.Doctor.Check;
 import io.scrimplb.app.monitoring.fleet.AdminStatus;
 import io.scrimplb.app.monitoring.fleet.FleetPart;
 import io.scrimplb.app.monitoring.fleet.FleetView;
-import io.scrimplb.app.monitoring.fleet.HighErrorRate;
 import io.scrimplb.app.monitoring.fleet.StatusView;
 import io.scrimplb.app.monitoring.fleet.TrafficHistory;
-import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Version;
 import io.scrimplb.membership.ClusterView;
-import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -32,7 +29,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** What {@code scrimp doctor} checks at a load balancer. Each check asks the suppliers anew, on a thread of its own. */
 public record LoadBalancerChecks(
@@ -43,34 +39,33 @@ public record LoadBalancerChecks(
         FleetView fleet,
         TrafficHistory history,
         Supplier<ProxySpec> spec) {
-    private static final String REQUESTS = "requests";
+    private static final String REQUESTS = KnownProblems.REQUESTS;
 
     public Doctor doctor(PeerProbe others, SeedCheck seeds) {
-        return new Doctor(List.of(
-                new Check(KnownProblems.CLUSTER, this::cluster),
-                new Check("ports", () -> ports(new PortCheck(others, Version.current()))),
-                new Check(SeedCheck.NAME, seeds::run),
-                new Check(EndpointCheck.NAME, this::applications),
-                new Check(AuthCheck.NAME, this::auth),
-                new Check(REQUESTS, this::requests),
-                new Check(
-                        CertificateCheck.NAME,
-                        () -> CertificateCheck.run(
-                                status.get().certificates(), status.get().problems(), Instant.now())),
-                new Check(DomainCheck.NAME, () -> domains(seeds)),
-                new Check("limits", this::limits),
-                new Check("memory", ProcessCheck::memory),
-                new Check(DiskCheck.NAME, () -> disk(config.get())),
-                new Check(KnownProblems.ALERTS, this::alerts)));
+        return new Doctor(
+                () -> KnownProblems.of(StatusView.read(false, fleet.read(FleetPart.PROBLEMS, ""))
+                        .problems()),
+                List.of(
+                        new Check(KnownProblems.CLUSTER, this::cluster),
+                        new Check("ports", () -> ports(new PortCheck(others, Version.current()))),
+                        new Check(SeedCheck.NAME, seeds::run),
+                        new Check(EndpointCheck.NAME, this::applications),
+                        new Check(AuthCheck.NAME, this::auth),
+                        new Check(REQUESTS, this::requests),
+                        new Check(
+                                CertificateCheck.NAME,
+                                () -> CertificateCheck.run(status.get().certificates(), Instant.now())),
+                        new Check(DomainCheck.NAME, () -> domains(seeds)),
+                        new Check("limits", this::limits),
+                        new Check("memory", ProcessCheck::memory),
+                        new Check(DiskCheck.NAME, () -> disk(config.get())),
+                        new Check(KnownProblems.ALERTS, this::alerts)),
+                Doctor.LIMIT);
     }
 
-    /** What clients notice although endpoints accept connections: failures in the whole cluster, and what is slow here. */
+    /** What is slow here. */
     private List<Diagnosis> requests() {
         List<Diagnosis> findings = new ArrayList<>();
-        for (var application :
-                StatusView.read(false, fleet.read(FleetPart.APPLICATIONS, "")).applications()) {
-            HighErrorRate.of(application).ifPresent(errors -> findings.add(Diagnosis.fault(REQUESTS, errors.text())));
-        }
         for (String slow : history.slow()) {
             findings.add(
                     Diagnosis.warning(REQUESTS, slow + "; look at its log, and at what it uses, such as a database"));
@@ -81,10 +76,7 @@ public record LoadBalancerChecks(
     }
 
     private List<Diagnosis> auth() {
-        List<Diagnosis> findings =
-                new ArrayList<>(KnownProblems.of(AuthCheck.NAME, status.get().problems()));
-        findings.addAll(AuthCheck.run(spec.get(), address -> AuthCheck.listensEverywhere(address.getPort())));
-        return findings;
+        return AuthCheck.run(spec.get(), address -> AuthCheck.listensEverywhere(address.getPort()));
     }
 
     private List<Diagnosis> limits() {
@@ -104,37 +96,17 @@ public record LoadBalancerChecks(
     }
 
     private List<Diagnosis> cluster() {
-        List<Diagnosis> findings = new ArrayList<>(
-                KnownProblems.of(KnownProblems.CLUSTER, status.get().problems()));
-        ClusterView view = members.get();
-        for (Member member : view.members()) {
-            if (view.suspected().contains(member.id())) {
-                findings.add(Diagnosis.warning(
-                        KnownProblems.CLUSTER,
-                        member.name() + " does not answer at the moment: check the machine and its network"));
-            }
-        }
-        if (findings.isEmpty()) {
-            long balancers = view.members().stream()
-                    .filter(member -> member.role() == Role.LOAD_BALANCER)
-                    .count();
-            long backends = view.members().size() - balancers;
-            findings.add(Diagnosis.ok(
-                    KnownProblems.CLUSTER,
-                    balancers
-                            + (balancers == 1 ? " load balancer and " : " load balancers and ")
-                            + backends
-                            + (backends == 1 ? " backend" : " backends")));
-        }
-        return findings;
+        int balancers = members.get().count(Role.LOAD_BALANCER);
+        int backends = members.get().count(Role.BACKEND);
+        return List.of(Diagnosis.ok(
+                KnownProblems.CLUSTER,
+                balancers
+                        + (balancers == 1 ? " load balancer and " : " load balancers and ")
+                        + backends
+                        + (backends == 1 ? " backend" : " backends")));
     }
 
     private List<Diagnosis> alerts() {
-        List<Diagnosis> findings =
-                KnownProblems.of(KnownProblems.ALERTS, status.get().problems());
-        if (!findings.isEmpty()) {
-            return findings;
-        }
         return List.of(Diagnosis.ok(
                 KnownProblems.ALERTS,
                 config.get().alerts().webhooks().isEmpty()
@@ -143,20 +115,13 @@ public record LoadBalancerChecks(
     }
 
     private List<Diagnosis> ports(PortCheck check) {
-        List<Diagnosis> findings =
-                new ArrayList<>(KnownProblems.of("ports", status.get().problems()));
-        findings.addAll(check.run(
-                status.get().listeners(), members.get().self().address().getPort()));
-        return findings;
+        return check.run(
+                status.get().listeners(), members.get().self().address().getPort());
     }
 
     private List<Diagnosis> applications() {
-        List<Diagnosis> findings = new ArrayList<>(
-                KnownProblems.of(EndpointCheck.NAME, status.get().problems()));
-        Set<String> reported =
-                status.get().problems().stream().map(Problem::message).collect(Collectors.toSet());
-        findings.addAll(0, EndpointCheck.run(status.get().applications(), reported));
-        return findings;
+        AdminStatus now = status.get();
+        return EndpointCheck.run(now.applications(), KnownProblems.applications(now.problems()));
     }
 
     private List<Diagnosis> domains(SeedCheck seeds) throws InterruptedException, SocketException {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import io.scrimplb.app.monitoring.doctor.ConnectProbe.Result;
+import io.scrimplb.app.process.ConnectProbe;
+import io.scrimplb.app.process.ConnectProbe.Result;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedException;
 import io.scrimplb.seed.SeedProvider;

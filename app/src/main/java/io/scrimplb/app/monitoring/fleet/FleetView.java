@@ -72,7 +72,7 @@ public final class FleetView implements Feature {
             case LISTENERS -> local.listeners();
             case CERTIFICATES -> local.certificates();
             case SEEDS -> local.seeds();
-            case PROBLEMS -> local.problems();
+            case PROBLEMS -> ProblemJson.write(local.recent().problems());
             case EVENTS -> events.since(argument);
             case REQUESTS -> local.requests(argument);
             case LOG -> local.log(LogQuery.parse(argument));
@@ -123,7 +123,7 @@ public final class FleetView implements Feature {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         FleetExchange.Responses responses =
                 exchange.query(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
-        Map<String, String> names = names();
+        Map<String, String> names = names((part == FleetPart.PROBLEMS ? local.recent() : local.status()).members());
         // The own answer first, so that its texts count.
         Map<String, ArrayNode> byName = new LinkedHashMap<>();
         byName.put(names.getOrDefault("", "this"), responses.entries().get(""));
@@ -155,18 +155,28 @@ public final class FleetView implements Feature {
             case REQUESTS -> requests(byName, LocalReport.MAX_REQUESTS, list);
             case LOG -> requests(byName, LogQuery.parse(argument).limit(), list);
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
+            case PROBLEMS -> {
+                ProblemJson.merge(
+                        byName,
+                        exchange.others().stream()
+                                .filter(other -> responses.unanswered().contains(other.id()))
+                                .map(Member::name)
+                                .toList(),
+                        list);
+                merged.put("count", list.size());
+            }
             default -> union(byName, list);
         }
         return merged;
     }
 
     /** Names of load balancers by their ids. That of this one has the key "". */
-    private Map<String, String> names() {
+    private Map<String, String> names(List<MemberStatus> members) {
         Map<String, String> names = new HashMap<>();
         for (Member other : exchange.others()) {
             names.put(other.id(), other.name());
         }
-        for (MemberStatus member : local.status().members()) {
+        for (MemberStatus member : members) {
             names.put(member.self() ? "" : member.id(), member.handle());
         }
         return names;

@@ -9,7 +9,6 @@ import io.scrimplb.app.feature.metrics.ProcessMetrics;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
-import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -55,6 +54,7 @@ public final class LocalReport {
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSS'Z'").withZone(ZoneOffset.UTC);
 
     private final Supplier<AdminStatus> status;
+    private final Supplier<AdminStatus> recent;
     private final TrafficCounters traffic;
     private final Supplier<Map<String, String>> reasons;
     private final Supplier<Optional<SeedStatus>> seeds;
@@ -66,11 +66,13 @@ public final class LocalReport {
      */
     public LocalReport(
             Supplier<AdminStatus> status,
+            Supplier<AdminStatus> recent,
             TrafficCounters traffic,
             Supplier<Map<String, String>> reasons,
             Supplier<Optional<SeedStatus>> seeds,
             RequestSampler sampler) {
         this.status = status;
+        this.recent = recent;
         this.traffic = traffic;
         this.reasons = reasons;
         this.seeds = seeds;
@@ -293,15 +295,9 @@ public final class LocalReport {
         }
     }
 
-    ArrayNode problems() {
-        ArrayNode entries = JSON.arrayNode();
-        for (Problem problem : status.get().problems()) {
-            entries.addObject()
-                    .put("object", problem.object())
-                    .put("message", problem.message())
-                    .put("since", problem.since().toString());
-        }
-        return entries;
+    /** The status for the list of problems. With thousands of applications it may be some seconds old. */
+    AdminStatus recent() {
+        return recent.get();
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Finds out what has changed between two snapshots of the status, and returns it as events. Stateless. */
 final class StatusChanges {
@@ -184,12 +185,13 @@ final class StatusChanges {
     }
 
     private String reason(Subject subject, EndpointStatus endpoint) {
+        String label = endpoint.label() + " ";
         return after.problems().stream()
-                .filter(problem ->
-                        problem.subject().equals(subject) && problem.message().startsWith(endpoint.address() + " "))
+                .filter(problem -> problem.subject().equals(subject))
+                .flatMap(problem -> Stream.of(problem.message().split("\\. ", -1)))
+                .filter(cause -> cause.startsWith(label))
                 .findFirst()
-                .map(problem ->
-                        ": it " + problem.message().substring(endpoint.address().length() + 1))
+                .map(cause -> ": it " + cause.substring(label.length()))
                 .orElse("");
     }
 
@@ -212,17 +214,22 @@ final class StatusChanges {
         }
     }
 
-    /** Those of endpoints are reported by {@link #endpoints} already. */
     private void problems() {
         Set<String> known = texts(before);
         Set<String> now = texts(after);
         for (Problem problem : after.problems()) {
-            if (!ofEndpoint(problem) && !known.contains(text(problem))) {
-                events.add(ClusterEvent.warning("problem-began", problem.object(), problem.message()));
+            if (!hasOwnEvent(problem) && !known.contains(text(problem))) {
+                events.add(new ClusterEvent(
+                        problem.severity() == Problem.Severity.ERROR
+                                ? ClusterEvent.Severity.ERROR
+                                : ClusterEvent.Severity.WARNING,
+                        "problem-began",
+                        problem.object(),
+                        problem.message()));
             }
         }
         for (Problem problem : before.problems()) {
-            if (!ofEndpoint(problem) && !now.contains(text(problem))) {
+            if (!hasOwnEvent(problem) && !now.contains(text(problem))) {
                 events.add(ClusterEvent.info("problem-ended", problem.object(), "no longer: " + problem.message()));
             }
         }
@@ -233,12 +240,17 @@ final class StatusChanges {
     }
 
     private static String text(Problem problem) {
-        return problem.object() + ' ' + problem.message();
+        return problem.identity();
     }
 
-    /** Whether the message begins with an address, such as {@code 10.0.0.7:8081} or {@code [fd00::7]:8081}. */
-    private static boolean ofEndpoint(Problem problem) {
-        return problem.subject().kind().equals(Subject.APPLICATION)
-                && problem.message().matches("(?s)(\\[[0-9a-f:.%\\w]+]|[0-9.]+):[0-9]+ .*");
+    /** An application that is refused has no endpoint whose event could tell why. */
+    private static boolean hasOwnEvent(Problem problem) {
+        return switch (problem.state()) {
+            case Problem.DOWN -> problem.summary().endsWith(Problem.DOWN);
+            case Problem.DEGRADED, Problem.FAILING, Problem.VERSION -> true;
+            default ->
+                problem.subject().kind().equals("certificate")
+                        && !problem.condition().isEmpty();
+        };
     }
 }

@@ -2,13 +2,14 @@ package io.scrimplb.app.monitoring.fleet;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.config.ApplicationVersion;
+import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
+import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -79,7 +80,7 @@ public record StatusView(
      * @param causes errors per second that the load balancers answered themselves, by their cause such as {@code
      *     connect-failed}
      * @param versions one sentence about each version that does not simply serve
-     * @param hasProblem whether one of the reported problems is about it
+     * @param problems those that are about it, the worst first
      */
     public record App(
             String name,
@@ -88,7 +89,7 @@ public record StatusView(
             Figures figures,
             Map<String, Double> causes,
             List<String> versions,
-            boolean hasProblem) {
+            List<ReportedProblem> problems) {
         /** An application with one version and no problem. */
         public App(
                 String name,
@@ -96,7 +97,7 @@ public record StatusView(
                 List<Endpoint> endpoints,
                 Figures figures,
                 Map<String, Double> causes) {
-            this(name, domains, endpoints, figures, causes, List.of(), false);
+            this(name, domains, endpoints, figures, causes, List.of(), List.of());
         }
 
         /** Its name as a backend shows it. */
@@ -111,15 +112,10 @@ public record StatusView(
 
     public record Member(String name, String role, String address, String state) {}
 
-    /** @param object what has the problem, such as {@code application blog} */
-    public record ReportedProblem(String object, String message) {
-        public boolean concerns(Subject subject) {
-            return object.equals(subject.toString());
-        }
-
-        /** The message, with the application that it is about. */
+    /** The fields are those of {@link Problem}. */
+    public record ReportedProblem(String object, boolean error, String summary, String message, String condition) {
         public String sentence() {
-            return object.startsWith("application ") ? object + ": " + message : message;
+            return Problem.sentence(summary, message);
         }
     }
 
@@ -132,16 +128,21 @@ public record StatusView(
         List<ReportedProblem> problems = new ArrayList<>();
         for (JsonNode problem : all.path("problems")) {
             problems.add(new ReportedProblem(
-                    problem.path("object").asText(), problem.path("message").asText()));
+                    problem.path("object").asText(),
+                    problem.path("severity").asText().equals(Problem.Severity.ERROR.label()),
+                    problem.path("summary").asText(),
+                    problem.path("message").asText(),
+                    problem.path("condition").asText()));
         }
-        Set<String> concerned = problems.stream().map(ReportedProblem::object).collect(Collectors.toSet());
+        Map<String, List<ReportedProblem>> byObject =
+                problems.stream().collect(Collectors.groupingBy(ReportedProblem::object));
         List<App> applications = new ArrayList<>();
         for (JsonNode application : all.path("applications")) {
             List<Endpoint> endpoints = new ArrayList<>();
             for (JsonNode endpoint : application.path("endpoints")) {
                 endpoints.add(new Endpoint(
                         endpoint.path("member").asText(),
-                        endpoint.path("name").asText(endpoint.path("address").asText()),
+                        endpoint.path("name").asText(shown(endpoint)),
                         endpoint.path("state").asText(FIT),
                         endpoint.path("why").asText(),
                         Figures.of(endpoint)));
@@ -154,7 +155,7 @@ public record StatusView(
                     Figures.of(application),
                     causes(application.path("errors")),
                     versions(application.path("versions")),
-                    concerned.contains(Subject.application(name).toString())));
+                    byObject.getOrDefault(Subject.application(name).toString(), List.of())));
         }
         List<Member> members = new ArrayList<>();
         for (JsonNode member : all.path("members")) {
@@ -165,6 +166,11 @@ public record StatusView(
                     member.path("state").asText()));
         }
         return new StatusView(backend, applications, members, problems, texts(all.path("unanswered")));
+    }
+
+    private static String shown(JsonNode endpoint) {
+        String address = endpoint.path("address").asText();
+        return endpoint.path("label").asText(EndpointLabels.ofUnknown(address));
     }
 
     private static List<String> versions(JsonNode list) {

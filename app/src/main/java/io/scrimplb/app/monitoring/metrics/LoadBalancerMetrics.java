@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /** The meters of those parts of a load balancer that are not features. Sources are asked at each scrape, on any thread. */
 public final class LoadBalancerMetrics {
@@ -24,9 +25,9 @@ public final class LoadBalancerMetrics {
 
     private LoadBalancerMetrics() {}
 
-    /** Adds the traffic of the proxy. */
-    public static void traffic(Metrics metrics, TrafficCounters source) {
-        metrics.bind(meters -> meters.getPrometheusRegistry().register(new TrafficCollector(source)));
+    /** Adds the traffic of the proxy. {@code labels} says what people call the endpoint at an address. */
+    public static void traffic(Metrics metrics, TrafficCounters source, UnaryOperator<String> labels) {
+        metrics.bind(meters -> meters.getPrometheusRegistry().register(new TrafficCollector(source, labels)));
     }
 
     /** Adds the memory budget of the connections. */

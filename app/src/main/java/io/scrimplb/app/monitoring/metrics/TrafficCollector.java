@@ -15,6 +15,7 @@ import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 
 /**
  * Turns the proxy's counters into series at each scrape, so a series exists exactly as long as the thing it counts. Thread-safe.
@@ -39,7 +40,10 @@ final class TrafficCollector implements MultiCollector {
     private final CardinalityLimit endpointLabels = new CardinalityLimit(MAX_ENDPOINTS);
     private final OverflowTotals others = new OverflowTotals();
 
-    TrafficCollector(TrafficCounters source) {
+    private final UnaryOperator<String> labels;
+
+    TrafficCollector(TrafficCounters source, UnaryOperator<String> labels) {
+        this.labels = labels;
         this.source = source;
     }
 
@@ -80,7 +84,7 @@ final class TrafficCollector implements MultiCollector {
         String identity = identity(application, backend);
         boolean own = endpointLabels.label(identity).equals(identity);
         return own && !applications.label(application).equals(CardinalityLimit.OTHER)
-                ? backend
+                ? labels.apply(backend)
                 : CardinalityLimit.OTHER;
     }
 

@@ -95,6 +95,14 @@ public final class ConditionReports {
         }
     }
 
+    /** Whether an endpoint may be stopped on purpose: it sleeps, restarts in a deploy, or drains. */
+    public synchronized boolean mayBeStopped(String identity) {
+        return isHeld(identity)
+                || allDrained
+                || drained.contains(identity)
+                || drained.contains(Application.nameIn(identity));
+    }
+
     private boolean isHeld(String identity) {
         return holds.getOrDefault(Application.nameIn(identity), HoldMode.WATCH).holds();
     }

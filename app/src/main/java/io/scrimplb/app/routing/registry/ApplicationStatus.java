@@ -61,6 +61,11 @@ public record ApplicationStatus(
                 name, protocol, routes, judged, forgottenAt, condition.waiting(), withStandIns(judged), tenant);
     }
 
+    /** The same with other endpoints. */
+    public ApplicationStatus with(List<EndpointStatus> others) {
+        return new ApplicationStatus(name, protocol, routes, others, forgottenAt, waiting, rollout, tenant);
+    }
+
     private RolloutStatus withStandIns(List<EndpointStatus> judged) {
         RolloutPlan plan = rollout.plan();
         // Right after a promotion, the proxy knows it and this plan does not. The replaced endpoints then only wait.

@@ -3,7 +3,7 @@ package io.scrimplb.app.routing.registry;
 /** What people call endpoints. They never read the invented address of an endpoint behind a tunnel. Stateless. */
 public final class EndpointLabels {
     /** How the text of every {@link io.scrimplb.proxy.spec.TunnelAddress} begins. */
-    private static final String TUNNEL = "[100:";
+    static final String TUNNEL = "[100:";
 
     private EndpointLabels() {}
 

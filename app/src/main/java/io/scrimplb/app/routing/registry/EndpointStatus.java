@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.time.Instant;
+import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -92,6 +93,14 @@ public record EndpointStatus(
     public EndpointStatus serving(String target) {
         return new EndpointStatus(
                 member, address, weight, version, suspected, inFlight, facts, name, new Origin(machine(), target));
+    }
+
+    /** The same for an endpoint at which nothing listens, although the proxy has not noticed it. */
+    public EndpointStatus silentSince(Instant since) {
+        Map<EndpointFact, Instant> more = new EnumMap<>(EndpointFact.class);
+        more.put(EndpointFact.UNHEALTHY, since);
+        more.putAll(facts);
+        return new EndpointStatus(member, address, weight, version, suspected, inFlight, more, name, origin);
     }
 
     EndpointStatus with(UpstreamCondition.OfEndpoint condition) {

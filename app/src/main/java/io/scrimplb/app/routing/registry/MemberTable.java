@@ -33,7 +33,7 @@ final class MemberTable {
     static final int MAX_AWAY = 1_000;
 
     /** A backend that is away for longer is reported as a problem. A restart takes less. */
-    static final Duration MISSING_AFTER = Duration.ofSeconds(10);
+    static final Duration MISSING_AFTER = Duration.ofSeconds(5);
 
     private final RegistryPolicy.Retention retention;
     /** Room for away backends with join tokens. */

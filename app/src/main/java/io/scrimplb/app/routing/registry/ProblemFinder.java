@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** Collects the problems that a person has to fix, and remembers when each one was first seen. */
@@ -85,9 +86,14 @@ final class ProblemFinder {
      * A problem without a date.
      *
      * @param source handle of the member that can fix it, null for none or several
+     * @param details sets what differs from the usual problem of the subject
      */
     record Finding(
-            Subject subject, String message, @Nullable String source) {
+            Subject subject, String message, @Nullable String source, UnaryOperator<Problem> details) {
+        Finding(Subject subject, String message, @Nullable String source) {
+            this(subject, message, source, UnaryOperator.identity());
+        }
+
         Finding(Subject subject, String message) {
             this(subject, message, null);
         }
@@ -99,7 +105,7 @@ final class ProblemFinder {
             return;
         }
         if (isShown(finding) && found.size() < MAX_PROBLEMS) {
-            found.add(new Problem(finding.subject(), finding.message(), now));
+            found.add(finding.details().apply(new Problem(finding.subject(), finding.message(), now)));
         }
     }
 
@@ -167,7 +173,7 @@ final class ProblemFinder {
                         + " or join with a token that names them all";
             } else if (protocol != null && offer.usable() && !application.isInUse(offer)) {
                 why = " offers it as " + offer.protocol().label() + " while it is in use as " + protocol.label()
-                        + "; that endpoint is left out";
+                        + "; that endpoint is left out: give it the same protocol everywhere";
             }
             if (why != null) {
                 findings.add(
@@ -208,8 +214,10 @@ final class ProblemFinder {
                                 + decisive.get().source() + ", whose settings are used for the whole application"
                                 + (differences.stream().anyMatch(ApplicationSettings::protects)
                                         ? ", with the protection that other backends add"
-                                        : ""),
-                        offer.source()));
+                                        : "")
+                                + ": give it the same settings everywhere",
+                        offer.source(),
+                        Problem::warning));
             }
         }
         return findings;

@@ -209,16 +209,21 @@ final class RoutingTable {
         });
         reachability.follow(away, needed, now);
         for (RegisteredMember known : members.away()) {
-            if (known.missing && sources.contains(known.handle)) {
+            // A load balancer that is gone is listed as such.
+            if (known.missing && known.isBackend() && sources.contains(known.handle)) {
+                // A tenant chooses its name, and must not pass for another machine.
+                String name = known.isTrusted() ? known.name() : known.handle;
                 boolean unreachable =
                         known.endpoints.stream().filter(needed::contains).noneMatch(reachability::isReachable);
                 findings.add(new ProblemFinder.Finding(
-                        new Subject("backend", known.handle),
+                        new Subject("backend", name),
                         unreachable
                                 ? "left the cluster without saying goodbye, and its applications cannot be reached: check"
                                         + " whether that host runs"
                                 : "left the cluster without saying goodbye; its applications are served as long as they"
-                                        + " answer: start its backend process again"));
+                                        + " answer: start its backend process again",
+                        null,
+                        problem -> problem.called(Problem.AWAY, name + " is gone")));
             }
         }
     }

@@ -7,6 +7,7 @@ import io.scrimplb.app.api.ApplicationResources;
 import io.scrimplb.app.api.DoctorResource;
 import io.scrimplb.app.api.ReloadResource;
 import io.scrimplb.app.api.StatusJson;
+import io.scrimplb.app.config.ConfigurationWatch;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.Reload;
 import io.scrimplb.app.config.ScrimpConfig;
@@ -51,7 +52,7 @@ public final class Backend implements RunningRole {
     private final FeatureContext context = new FeatureContext();
     private final Metrics metrics = context.metrics();
 
-    private final LoadedConfig loaded;
+    private final ConfigurationWatch watch;
     private final BackendStatus status;
     private final BackendMembership cluster;
     private final AdminAddress admin;
@@ -59,7 +60,7 @@ public final class Backend implements RunningRole {
     private final Features features;
 
     private Backend(LoadedConfig loaded, ClusterIdentity identity, Optional<Path> state) {
-        this.loaded = loaded;
+        this.watch = new ConfigurationWatch(loaded, Role.BACKEND);
         ScrimpConfig config = loaded.config();
         Optional<SavedStates> files =
                 state.map(path -> new SavedStates(new StateDirectory(path), FILES, Worker::named));
@@ -80,6 +81,8 @@ public final class Backend implements RunningRole {
                     cluster.seeds(), Optional::empty, config.loadBalancer().pushPeriod(), Clock.systemUTC());
             to.addResources(List.of(DoctorResource.of("backend", BackendChecks.of(this::doctorSnapshot, seeds))));
             to.addListener(status);
+            to.addProblems(watch::problems);
+            to.addCheck(watch::check);
             to.addResources(List.of(ReloadResource.of(this::reloadConfiguration)));
             to.addResources(ApplicationResources.of(applications));
         });
@@ -129,6 +132,7 @@ public final class Backend implements RunningRole {
 
     private void started(ScrimpConfig config) {
         Announcer announcer = applications.announcer();
+        announcer.everySecond(context::runChecks);
         cluster.watchAddress(address -> announcer.moved(ClusterAddress.announced(config.cluster(), address)));
         if (announcer.announcement().applications().isEmpty()
                 && config.backend().docker().isEmpty()) {
@@ -170,7 +174,7 @@ public final class Backend implements RunningRole {
     }
 
     private synchronized Reload reloadConfiguration() {
-        return Reload.run(loaded, Role.BACKEND, applications::reload);
+        return watch.reload(applications::reload);
     }
 
     @Override

@@ -86,7 +86,10 @@ final class BackendStatus implements MembershipEvents {
                         .toList(),
                 List.of(),
                 List.of(),
-                problems(others));
+                problems(others).stream()
+                        .map(one -> one.on(view.self().name()))
+                        .sorted(Problem.ORDER)
+                        .toList());
     }
 
     private List<Problem> problems(List<Problem> others) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.runtime.balancer;
 
 import io.scrimplb.app.certificates.CertificateFileWatcher;
+import io.scrimplb.app.config.ConfigurationWatch;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.config.Reload;
@@ -62,7 +63,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /** Held while a change is examined. That can take megabytes, and many requests may ask for it at once. */
     private final Object candidateLock = new Object();
 
-    private final LoadedConfig started;
+    private final ConfigurationWatch watch;
     private volatile LoadedConfig loaded;
     private volatile Documents documents = new Documents(SharedConfigReader.Result.EMPTY, List.of());
 
@@ -84,7 +85,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             CertificateFileWatcher certificateFiles,
             LocalApplications local,
             Supplier<Set<InetSocketAddress>> ownAddresses) {
-        this.started = loaded;
+        this.watch = new ConfigurationWatch(loaded, Role.LOAD_BALANCER);
         this.loaded = loaded;
         this.startedTls = loaded.config().loadBalancer().tls();
         this.listen = listen;
@@ -101,6 +102,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     @Override
     public void open(FeatureContext context) {
         context.addProblems(this::problems);
+        context.addProblems(watch::problems);
+        context.addProblems(staticBackends::problems);
+        context.addCheck(watch::check);
     }
 
     @Override
@@ -170,6 +174,14 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /** Whether there are applications that no member announces. */
     boolean hasStaticBackends() {
         return !staticBackendConfigs().isEmpty();
+    }
+
+    /** Whether a static backend has no {@code listen-port}. */
+    boolean usesDefaultPort() {
+        return Stream.concat(
+                        loaded.config().loadBalancer().staticBackends().stream(),
+                        documents.config().staticBackends().stream())
+                .anyMatch(one -> one.listenPort().isEmpty());
     }
 
     /** Uses other documents. Never blocks. One call at a time. */
@@ -259,7 +271,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
      * @param others gets a valid configuration too
      */
     synchronized Reload reload(Consumer<LoadedConfig> others) {
-        return Reload.run(started, Role.LOAD_BALANCER, fresh -> {
+        return watch.reload(fresh -> {
             certificateFiles.follow(ConfigMapper.files(fresh.config().loadBalancer()));
             loaded = fresh;
             staticApplications();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime.balancer;
 
+import io.scrimplb.app.config.ClusterConfig;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.feature.Feature;
 import io.scrimplb.app.feature.FeatureContext;
@@ -15,7 +16,9 @@ import io.scrimplb.app.feature.peers.Peers;
 import io.scrimplb.app.feature.peers.Roster;
 import io.scrimplb.app.monitoring.fleet.LocalReport.SeedStatus;
 import io.scrimplb.app.monitoring.metrics.ClusterMetrics;
+import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.StartException;
+import io.scrimplb.app.process.Subject;
 import io.scrimplb.membership.DrainProgress;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
@@ -25,6 +28,7 @@ import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.SeedPublisher;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +45,8 @@ import org.jspecify.annotations.Nullable;
  * messages to others are dropped. Thread-safe.
  */
 final class ClusterMembership implements Feature {
+    private static final Duration FINDING_OTHERS = Duration.ofSeconds(20);
+
     private final LoadedConfig loaded;
     private final ClusterIdentity identity;
     private final CredentialRenewal renewal;
@@ -50,6 +56,8 @@ final class ClusterMembership implements Feature {
     private final Runnable moved;
     private final Supplier<Duration> inFlight;
     private MembershipEvents events = new MembershipEvents() {};
+    private final long createdNanos = System.nanoTime();
+    private volatile boolean wasWithOthers;
     private volatile boolean wasOnlyBalancer;
     private volatile @Nullable SeedProvider seeds;
     private volatile @Nullable Membership membership;
@@ -84,9 +92,13 @@ final class ClusterMembership implements Feature {
         SeedProvider configured = ClusterSetup.seedProvider(loaded.config().seedSource());
         seeds = identity.remembersLoadBalancers() ? new KnownSeeds(configured, this::remembered) : configured;
         context.addProblems(identity::problems);
+        context.addProblems(this::problems);
         roster.missesSeed(() -> membership().flatMap(Membership::whyIsolated).isPresent());
         roster.open();
         context.addListener(peers);
+        peers.watch(
+                Runnable::run,
+                view -> wasWithOthers = wasWithOthers || !view.others().isEmpty());
         context.addProblems(new BrokenLinks(this::membership));
         events = context.listeners();
         ClusterMetrics.members(metrics, this::count);
@@ -113,6 +125,41 @@ final class ClusterMembership implements Feature {
                 place.bind().isAnyLocalAddress() ? "127.0.0.1" : place.bind().getHostAddress();
         identity.started(new Seed(host, local.getPort(), null));
         renewal.start(joined);
+    }
+
+    private List<Problem> problems() {
+        List<Problem> found = new ArrayList<>();
+        ClusterAddress place = bound;
+
+        if (place != null
+                && !loaded.config().cluster().secured()
+                && !(place.bind().isLoopbackAddress() && address().getAddress().isLoopbackAddress())) {
+            found.add(new Problem(
+                            new Subject(
+                                    "cluster-secret", loaded.config().cluster().name()),
+                            ClusterConfig.OPEN_WARNING + ", and restart them")
+                    .error()
+                    .called("open", "Anybody can join the cluster"));
+        }
+        published()
+                .flatMap(SeedPublisher.Status::lastError)
+                .ifPresent(error -> found.add(new Problem(
+                                "seeds",
+                                error
+                                        + "; new members may not find this load balancer: correct provider-config, or let it write there")
+                        .warning()
+                        .called("unpublished", "")));
+        // After a start, it takes a moment to find the others.
+        if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
+            for (String name : roster.unreachable()) {
+                found.add(new Problem(
+                                new Subject("load balancer", name),
+                                "it has left the cluster without saying goodbye: start it again, or mend the network; if it is gone for good, send DELETE to /api/v1/load-balancers/"
+                                        + name.replaceFirst(".* \\((.*)\\)", "$1"))
+                        .called(Problem.AWAY, "The load balancer " + name + " is gone"));
+            }
+        }
+        return found;
     }
 
     private List<Seed> remembered() {

@@ -12,7 +12,6 @@ final class IsolationProblem {
     /** Load balancers that start together are alone for some seconds. */
     static final Duration GRACE_PERIOD = Duration.ofSeconds(10);
 
-    /** {@code scrimp status} puts the problem with this object into its first line. */
     private static final String OBJECT = "seeds";
 
     private final Supplier<Optional<String>> why;

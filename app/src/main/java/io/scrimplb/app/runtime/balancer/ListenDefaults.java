@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
  *     certificates it redirects to https
  * @param httpsPort the same for TLS if there are certificates
  * @param open false if no port is opened for clients
+ * @param obstacles why these are not the standard ports, and what helps; empty if they are, or were chosen
  */
-public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open) {
+public record ListenDefaults(InetAddress address, int port, int httpsPort, boolean open, String obstacles) {
     private static final Logger log = LoggerFactory.getLogger(ListenDefaults.class);
 
     private static final int HTTP_PORT = 80;
@@ -32,12 +33,12 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
 
     /** For a load balancer that serves clients. */
     public ListenDefaults(InetAddress address, int port, int httpsPort) {
-        this(address, port, httpsPort, true);
+        this(address, port, httpsPort, true, "");
     }
 
     /** For {@code scrimp orchestrator}. The ports only tell which applications would share one. */
     public static ListenDefaults closed() {
-        return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false);
+        return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false, "");
     }
 
     /**
@@ -55,16 +56,15 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
         int https = inherited.contains(ListenerTlsPolicy.HTTPS_PORT)
                 ? ListenerTlsPolicy.HTTPS_PORT
                 : port(everywhere, ListenerTlsPolicy.HTTPS_PORT, UNPRIVILEGED_HTTPS_PORT, tls.on(), obstacles);
-        if (!obstacles.isEmpty()) {
-            log.warn(
-                    "{}: the default listen port is {}{}. To use the standard ports, free those that are in use,"
-                            + " allow those that are not permitted (run as root, or 'sysctl"
-                            + " net.ipv4.ip_unprivileged_port_start=80'), and start again",
-                    String.join(", ", obstacles),
-                    tls.on() ? https : http,
-                    tls.on() && usesHttp ? ", and " + http + " redirects to it" : "");
+        if (obstacles.isEmpty()) {
+            return new ListenDefaults(everywhere, http, https);
         }
-        return new ListenDefaults(everywhere, http, https);
+        String why = String.join(", ", obstacles) + ": the default listen port is " + (tls.on() ? https : http)
+                + (tls.on() && usesHttp ? ", and " + http + " redirects to it" : "")
+                + ". To use the standard ports, free those that are in use, allow those that are not permitted (run as root, or 'sysctl net.ipv4.ip_unprivileged_port_start=80'), and start again";
+        log.warn("{}", why);
+        return new ListenDefaults(
+                everywhere, http, https, true, why + "; to keep another port, give the applications a listen-port");
     }
 
     private static int port(InetAddress address, int usual, int instead, boolean wanted, List<String> obstacles) {

@@ -61,7 +61,6 @@ import io.scrimplb.app.process.state.ClusterMark;
 import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.app.routing.AwayBackends;
-import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -70,6 +69,7 @@ import io.scrimplb.app.routing.health.SharedHealthChecks;
 import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.SavedLeases;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
 import io.scrimplb.app.routing.rollout.service.SavedRollouts;
 import io.scrimplb.app.routing.rollout.service.VersionMeter;
@@ -77,9 +77,11 @@ import io.scrimplb.app.routing.tree.Parents;
 import io.scrimplb.app.routing.tunnel.TunnelledBackends;
 import io.scrimplb.app.store.ConfigStore;
 import io.scrimplb.app.store.credentials.AccessControl;
+import io.scrimplb.app.store.credentials.CredentialProblems;
 import io.scrimplb.app.store.credentials.CredentialStore;
 import io.scrimplb.app.store.embedded.EmbeddedStore;
 import io.scrimplb.app.store.postgresql.PostgresStore;
+import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
@@ -110,6 +112,7 @@ public final class LoadBalancer implements RunningRole {
     private final Metrics metrics = context.metrics();
     private final CertificateRegistry certificates = new CertificateRegistry(Clock.systemUTC());
     private final ListenDefaults listen;
+    private final TunnelLabels labels;
     private final ProxyEngine proxy;
 
     private final SavedStates files;
@@ -132,6 +135,7 @@ public final class LoadBalancer implements RunningRole {
             ListenDefaults listen,
             ProxyEngine proxy,
             RequestLogs requestLogs,
+            TunnelLabels labels,
             boolean replacing,
             Consumer<ProxyEngine> warmUp) {
         LoadBalancerConfig settings = loaded.config().loadBalancer();
@@ -141,6 +145,7 @@ public final class LoadBalancer implements RunningRole {
         long heapBytes = MemoryPlan.applicationHeapBytes();
         StateDirectory state = new StateDirectory(settings.tls().statePath());
         this.listen = listen;
+        this.labels = labels;
         this.proxy = proxy;
         this.files = new SavedStates(state, Worker::named);
         this.roster = new Roster(peers, files, Worker.named("roster"), new HybridClock(clock, System::nanoTime));
@@ -158,7 +163,6 @@ public final class LoadBalancer implements RunningRole {
         this.admin =
                 new AdminAddress(loaded, Role.LOAD_BALANCER, Optional.of(state.path()), access, this::adminSources);
         proxy.refuseEndpoints(new AdminPorts(admin::address)::contains);
-        this.status = new LoadBalancerStatus(loaded.config().cluster().secured(), certificates);
 
         // ---- Certificates
 
@@ -211,6 +215,7 @@ public final class LoadBalancer implements RunningRole {
                 parents,
                 gate,
                 auth,
+                labels,
                 listen.open());
         this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
         conditions.useRollouts(() -> control.status().registry().applications());
@@ -225,6 +230,8 @@ public final class LoadBalancer implements RunningRole {
         var tunnels = new TunnelledBackends(proxy, control);
         var own = new OwnApplications(loaded, cluster, control, proxy, admin, files, metrics);
         this.hosted = own.hosted();
+        this.status = new LoadBalancerStatus(
+                certificates, control, proxy, config, listen, hosted.announcer()::announcement, this::readable);
         var leases = new LeaseService(
                 control,
                 proxy.healthChecks(),
@@ -293,8 +300,7 @@ public final class LoadBalancer implements RunningRole {
                 access::issue);
         var orchestrator = new OrchestratorFeature(loaded.config(), orchestrated, proxy.traffic(), ready, metrics);
 
-        var monitoring =
-                new Monitoring(this::adminStatus, proxy, routing, config, certificates, cluster, control::spec);
+        var monitoring = new Monitoring(status, proxy, routing, config, certificates, cluster, control::spec, labels);
         Feature stateFiles = Feature.of(files);
 
         // Problems are listed in this order, and cluster events arrive in it. The peers and the readiness have to get a
@@ -305,7 +311,9 @@ public final class LoadBalancer implements RunningRole {
         all.addAll(own.features());
         all.addAll(List.of(bans, rates, Feature.onOpen(to -> to.addResources(BanResources.of(bans)))));
         all.addAll(monitoring.features(peers, requestLogs, events, clock));
-        all.addAll(List.of(auth, dns, virtualIp, orchestrator, routing, renewals));
+        all.addAll(List.of(auth, dns, virtualIp, orchestrator, routing, renewals, status));
+        all.add(new CredentialProblems(
+                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock));
         all.add(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);
@@ -375,8 +383,7 @@ public final class LoadBalancer implements RunningRole {
             to.addResources(List.of(ReloadResource.of(this::reloadConfiguration)));
             to.addResources(EffectiveConfigResources.of(
                     config::loaded, config::shared, () -> control.status().registry()));
-            to.addResources(
-                    List.of(new ExplainResource(proxy::explain, this::adminStatus, this::withPaths).resource()));
+            to.addResources(List.of(new ExplainResource(proxy::explain, this::adminStatus, this::readable).resource()));
             to.addResources(RolloutResources.of(rollouts));
             to.addResources(
                     new AnnouncementResources(leases, () -> control.status().listeners()).list());
@@ -384,7 +391,6 @@ public final class LoadBalancer implements RunningRole {
             to.addResources(List.of(CertificateResources.of(renewals)));
             to.addResources(ConsoleFiles.resources());
             to.addProblems(uncovered::problems);
-            to.addProblems(() -> EndpointProblems.of(proxy));
         });
     }
 
@@ -406,7 +412,8 @@ public final class LoadBalancer implements RunningRole {
             throws StartException {
         LoadBalancerConfig settings = loaded.config().loadBalancer();
         ClusterIdentity identity = ClusterIdentity.ofLoadBalancer(loaded.config());
-        var requestLogs = new RequestLogs(QueuedAccessLog.of(settings.accessLog()));
+        var labels = new TunnelLabels();
+        var requestLogs = new RequestLogs(QueuedAccessLog.of(settings.accessLog(), labels::of));
         ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults()
                 .withTransport(settings.transport())
                 .withTlsEngine(settings.tlsEngine())
@@ -416,7 +423,14 @@ public final class LoadBalancer implements RunningRole {
         LoadBalancer balancer;
         try {
             balancer = new LoadBalancer(
-                    loaded, identity, listen, proxy, requestLogs, !handedOver.equals(HandoverState.NONE), warmUp);
+                    loaded,
+                    identity,
+                    listen,
+                    proxy,
+                    requestLogs,
+                    labels,
+                    !handedOver.equals(HandoverState.NONE),
+                    warmUp);
         } catch (RuntimeException | Error e) {
             proxy.handover().closeUnused();
             proxy.close();
@@ -449,11 +463,12 @@ public final class LoadBalancer implements RunningRole {
     }
 
     private AdminStatus adminStatus() {
-        return status.adminStatus(control.status(), proxy, context.problems(), this::withPaths);
+        return status.now();
     }
 
-    private String withPaths(String text) {
-        return hosted.local().withPaths(local.withPaths(text));
+    /** Replaces the addresses in a text that mean nothing to people. */
+    private String readable(String text) {
+        return labels.inText(hosted.local().withPaths(local.withPaths(text)));
     }
 
     private LoadBalancerConfig settings() {

@@ -1,65 +1,146 @@
 package io.scrimplb.app.runtime.balancer;
 
 import io.scrimplb.app.certificates.CertificateRegistry;
+import io.scrimplb.app.certificates.CertificateStatus;
+import io.scrimplb.app.feature.Feature;
+import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.app.monitoring.fleet.AdminStatus;
+import io.scrimplb.app.monitoring.fleet.HighErrorRate;
+import io.scrimplb.app.monitoring.problems.ProblemMonitor;
+import io.scrimplb.app.monitoring.problems.ReportedProblems;
 import io.scrimplb.app.process.Problem;
-import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.process.Version;
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.membership.Announcement;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
-/** The status that a load balancer's admin address shows. */
-final class LoadBalancerStatus {
+/** The status that a load balancer's admin address shows. Thread-safe. */
+final class LoadBalancerStatus implements Feature {
+    /** Up to this number of applications, making the status costs next to nothing. */
+    private static final int FEW = 200;
+
+    /** With more, the list of problems may be this old. */
+    private static final Duration OLDEST = Duration.ofSeconds(5);
+
+    /** The monitor makes a status about once a second anyway. */
+    private static final Duration LAST_POLL = Duration.ofMillis(1_200);
+
     private final long startNanos = System.nanoTime();
-    private final boolean secured;
     private final CertificateRegistry certificates;
+    private final ControlLoop control;
+    private final ProxyEngine proxy;
+    private final ActiveConfig config;
+    private final ListenDefaults listen;
+    private final Supplier<Announcement> own;
+    private final boolean secured;
+    private final ReportedProblems reported = new ReportedProblems();
+    private final ProblemMonitor problems;
+    private volatile Supplier<List<Problem>> listed = List::of;
+    private @Nullable AdminStatus latest;
+    private long latestNanos;
 
-    /** @param secured whether the cluster has a secret */
-    LoadBalancerStatus(boolean secured, CertificateRegistry certificates) {
-        this.secured = secured;
+    /**
+     * @param own what this load balancer offers itself
+     * @param readable replaces the addresses in a text that mean nothing to people
+     */
+    LoadBalancerStatus(
+            CertificateRegistry certificates,
+            ControlLoop control,
+            ProxyEngine proxy,
+            ActiveConfig config,
+            ListenDefaults listen,
+            Supplier<Announcement> own,
+            UnaryOperator<String> readable) {
         this.certificates = certificates;
+        this.control = control;
+        this.proxy = proxy;
+        this.config = config;
+        this.listen = listen;
+        this.own = own;
+        this.secured = config.loaded().config().cluster().secured();
+        this.problems = new ProblemMonitor(reported, new HighErrorRate(proxy.traffic()), readable);
     }
 
-    /** @param withPaths replaces addresses in a text by the directories and sockets that are served there */
-    AdminStatus adminStatus(
-            ControlStatus control, ProxyEngine proxy, List<Problem> problems, UnaryOperator<String> withPaths) {
+    @Override
+    public void open(FeatureContext context) {
+        listed = context::problems;
+        context.addListener(reported);
+        context.addCheck(problems::check);
+        context.addProblems(() -> listen.obstacles().isEmpty() || !usesDefaultPort()
+                ? List.of()
+                : List.of(new Problem("standard ports", listen.obstacles())));
+    }
+
+    private boolean usesDefaultPort() {
+        return reported.usesDefaultPort()
+                || config.usesDefaultPort()
+                || own.get().applications().stream().anyMatch(one -> one.listenPort() == null);
+    }
+
+    /** One at a time, so that the list of problems never goes back to an earlier state. */
+    synchronized AdminStatus now() {
+        ControlStatus routed = control.status();
         Map<String, UpstreamCondition> conditions = new HashMap<>();
         proxy.traffic().conditions().forEach(condition -> conditions.put(condition.application(), condition));
-        return new AdminStatus(
+        List<ApplicationStatus> applications = routed.registry().applications().stream()
+                .map(application -> {
+                    UpstreamCondition condition = conditions.get(application.name());
+                    return condition == null ? application : application.with(condition);
+                })
+                .toList();
+        List<CertificateStatus> served = certificates.status();
+        ProblemMonitor.Result judged = problems.judge(
+                new ProblemMonitor.State(
+                        routed.registry().members(),
+                        applications,
+                        served,
+                        EndpointProblems.causes(proxy),
+                        listed.get(),
+                        config.shared()),
+                Instant.now());
+        latestNanos = System.nanoTime();
+        latest = new AdminStatus(
                 Version.current(),
                 "lb",
-                Duration.ofNanos(System.nanoTime() - startNanos),
+                Duration.ofNanos(latestNanos - startNanos),
                 secured,
-                control.revision(),
-                control.registry().members(),
-                control.registry().applications().stream()
-                        .map(application -> {
-                            UpstreamCondition condition = conditions.get(application.name());
-                            return condition == null ? application : application.with(condition);
-                        })
-                        .toList(),
-                control.listeners(),
-                certificates.status(),
-                problems.stream()
-                        .map(one -> new Problem(one.subject(), withPaths.apply(withName(one, control)), one.since()))
-                        .toList());
+                routed.revision(),
+                routed.registry().members(),
+                judged.applications(),
+                routed.listeners(),
+                served,
+                judged.problems());
+        return latest;
     }
 
-    /** The proxy knows an endpoint only by its address, with which its problems begin. */
-    private static String withName(Problem problem, ControlStatus control) {
-        return control.registry().applications().stream()
-                .filter(application -> problem.subject().equals(Subject.application(application.name())))
-                .flatMap(application -> application.endpoints().stream())
-                .filter(endpoint ->
-                        !endpoint.name().isEmpty() && problem.message().startsWith(endpoint.address() + " "))
-                .findFirst()
-                .map(endpoint -> problem.message() + " (the endpoint " + endpoint.name() + ")")
-                .orElse(problem.message());
+    /** For those who ask for the problems again and again. */
+    AdminStatus recent() {
+        return notOlderThan(Duration.ZERO);
+    }
+
+    /** For the alerts, which thus cost nothing while all is well. */
+    AdminStatus polled() {
+        return notOlderThan(LAST_POLL);
+    }
+
+    private synchronized AdminStatus notOlderThan(Duration ifFew) {
+        AdminStatus last = latest;
+        return last != null
+                        && System.nanoTime() - latestNanos
+                                < (last.applications().size() > FEW ? OLDEST : ifFew).toNanos()
+                ? last
+                : now();
     }
 }

@@ -6,6 +6,7 @@ import io.scrimplb.app.api.HistoryResources;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.config.LoadBalancerConfig;
 import io.scrimplb.app.feature.Feature;
+import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.app.feature.metrics.AppMetrics;
 import io.scrimplb.app.feature.metrics.Metrics;
 import io.scrimplb.app.feature.peers.Peers;
@@ -14,7 +15,6 @@ import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.PeerProbe;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
-import io.scrimplb.app.monitoring.fleet.AdminStatus;
 import io.scrimplb.app.monitoring.fleet.EventFeed;
 import io.scrimplb.app.monitoring.fleet.EventLog;
 import io.scrimplb.app.monitoring.fleet.FailureEvents;
@@ -25,9 +25,11 @@ import io.scrimplb.app.monitoring.fleet.TrafficHistory;
 import io.scrimplb.app.monitoring.metrics.LoadBalancerMetrics;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.time.Clock;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -38,21 +40,24 @@ import java.util.function.Supplier;
  * parts that are named here.
  */
 record Monitoring(
-        Supplier<AdminStatus> status,
+        LoadBalancerStatus status,
         ProxyEngine proxy,
         Routing routing,
         ActiveConfig config,
         CertificateRegistry certificates,
         ClusterMembership cluster,
-        Supplier<ProxySpec> spec) {
+        Supplier<ProxySpec> spec,
+        TunnelLabels labels) {
 
     /** Starts nothing. */
     List<Feature> features(Peers peers, RequestLogs requestLogs, EventLog events, Clock clock) {
         Supplier<LoadBalancerConfig> current = () -> config.loaded().config().loadBalancer();
         var history = new TrafficHistory(proxy.traffic(), clock, new FailureEvents(events, requestLogs.sampler()));
-        var monitor = new FleetMonitor(status, routing::isSettled, events, history, Worker.named("monitor"));
+        Worker polls = Worker.named("monitor");
+        var monitor = new FleetMonitor(status::now, routing::isSettled, events, history, polls);
         var report = new LocalReport(
-                status,
+                status::now,
+                status::recent,
                 proxy.traffic(),
                 () -> EndpointProblems.reasons(proxy),
                 cluster::seedStatus,
@@ -60,7 +65,7 @@ record Monitoring(
         var fleet = new FleetView(report, events, history, peers);
         var eventFeed = new EventFeed(fleet);
         var alerts = new AlertFeature(
-                () -> routing.isSettled() ? Optional.of(status.get()) : Optional.empty(),
+                () -> routing.isSettled() ? Optional.of(status.polled()) : Optional.empty(),
                 () -> current.get().alerts(),
                 config::shared,
                 peers,
@@ -68,7 +73,7 @@ record Monitoring(
                 clock);
         var peerProbe = new PeerProbe(peers);
         var diagnostics = new LoadBalancerChecks(
-                status, () -> cluster.joined().view(), current, proxy.traffic(), fleet, history, spec);
+                status::now, () -> cluster.joined().view(), current, proxy.traffic(), fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
             register(to.metrics());
             to.addResources(new FleetResources(fleet, eventFeed).all());
@@ -77,11 +82,24 @@ record Monitoring(
                     cluster.provider(), cluster::published, current.get().pushPeriod(), clock);
             to.addResources(List.of(DoctorResource.of("lb", diagnostics.doctor(peerProbe, seeds))));
         });
-        return List.of(requestLogs, monitor, eventFeed, fleet, alerts, peerProbe, pages);
+        Feature checks = new Feature() {
+            private Runnable all = () -> {};
+
+            @Override
+            public void open(FeatureContext context) {
+                all = context::runChecks;
+            }
+
+            @Override
+            public void start() {
+                polls.every(Duration.ofSeconds(1), all);
+            }
+        };
+        return List.of(requestLogs, monitor, checks, eventFeed, fleet, alerts, peerProbe, pages);
     }
 
     private void register(Metrics metrics) {
-        LoadBalancerMetrics.traffic(metrics, proxy.traffic());
+        LoadBalancerMetrics.traffic(metrics, proxy.traffic(), labels::of);
         LoadBalancerMetrics.memory(metrics, proxy.memory());
         metrics.gauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
         LoadBalancerMetrics.certificates(metrics, certificates::status);

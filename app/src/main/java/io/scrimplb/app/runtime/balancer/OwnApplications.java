@@ -43,6 +43,8 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     private final ControlLoop control;
     private final ProxyEngine proxy;
     private final HostedApplications hosted;
+
+    /** Only for the log. The load balancer that refuses something lists that itself. */
     private final RefusalReports refusals = new RefusalReports();
 
     /** What the operator's backends on this machine offer, by their ids. Only for the cluster's thread. */
@@ -82,7 +84,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         context.addListener(this);
         context.addListener(new PlacementAnswers(
                 control, (member, placement) -> cluster.joined().answer(member, placement)));
-        context.addProblems(refusals::problems);
+
         context.addResources(ApplicationResources.of(hosted));
     }
 

@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlOutput;
 import io.scrimplb.app.routing.registry.MemberChange;
 import io.scrimplb.app.routing.registry.SavedBackend;
+import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.tree.Parents;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.ProxyEngine;
@@ -41,6 +42,7 @@ record ProxyUpdater(
         @Nullable Parents parents,
         ClientGate gate,
         AuthFeature auth,
+        TunnelLabels labels,
         boolean listens)
         implements ControlOutput {
     /** Timeout for checking an endpoint of an away backend. Enough for a lost packet, which is sent again after 1 s. */
@@ -48,6 +50,7 @@ record ProxyUpdater(
 
     @Override
     public List<SpecProblem> apply(ProxySpec spec) {
+        labels.follow(spec);
         ProxySpec used = listens ? auth.bind(spec) : withoutListeners(auth.bind(spec));
         List<SpecProblem> problems = parents == null ? proxy.apply(used) : parents.apply(used);
         if (acme != null) {

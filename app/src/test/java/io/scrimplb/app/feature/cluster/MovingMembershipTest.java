@@ -8,6 +8,7 @@ import io.scrimplb.membership.Application;
 import io.scrimplb.membership.BackendCondition;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.DrainProgress;
+import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Placement;
@@ -88,6 +89,9 @@ class MovingMembershipTest {
 
         @Override
         public void condition(BackendCondition condition) {}
+
+        @Override
+        public void problems(MemberProblems problems) {}
 
         @Override
         public void progress(String backendId, DrainProgress progress) {}

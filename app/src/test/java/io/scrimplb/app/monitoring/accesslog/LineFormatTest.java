@@ -29,7 +29,7 @@ class LineFormatTest {
 
     @Test
     void aJsonLineHasTheDocumentedFieldsInOrder() {
-        assertThat(line(new JsonLineFormat(), Records.full("/a?b=c", "curl/8")))
+        assertThat(line(new JsonLineFormat(address -> address), Records.full("/a?b=c", "curl/8")))
                 .isEqualTo("{\"ts\":\"2026-11-21T01:02:03.456Z\",\"app\":\"blog\",\"host\":\"blog.example.com\","
                         + "\"method\":\"GET\",\"path\":\"/a?b=c\",\"proto\":\"HTTP/1.1\",\"status\":200,"
                         + "\"bytes_in\":120,\"bytes_out\":4567,\"client_ip\":\"127.0.0.1\","
@@ -40,7 +40,8 @@ class LineFormatTest {
 
     @Test
     void everyFieldIsDocumentedInThatOrder() throws IOException {
-        JsonNode json = new ObjectMapper().readTree(line(new JsonLineFormat(), Records.full("/", "curl/8", "TLSv1.3")));
+        JsonNode json = new ObjectMapper()
+                .readTree(line(new JsonLineFormat(address -> address), Records.full("/", "curl/8", "TLSv1.3")));
         List<String> rows = new ArrayList<>();
         json.fieldNames().forEachRemaining(field -> rows.add("| `" + field + "` |"));
 
@@ -50,7 +51,7 @@ class LineFormatTest {
 
     @Test
     void fieldsWithoutAValueAreNull() throws IOException {
-        JsonNode json = new ObjectMapper().readTree(line(new JsonLineFormat(), Records.incomplete()));
+        JsonNode json = new ObjectMapper().readTree(line(new JsonLineFormat(address -> address), Records.incomplete()));
         for (String field : List.of("app", "host", "method", "path", "backend", "t_connect", "t_first_byte")) {
             assertThat(json.get(field).isNull()).as(field).isTrue();
         }
@@ -73,7 +74,7 @@ class LineFormatTest {
         for (char c = 0; c < Character.MAX_VALUE; c++) {
             all.append(c);
         }
-        String line = line(new JsonLineFormat(), Records.full("/", all.toString()));
+        String line = line(new JsonLineFormat(address -> address), Records.full("/", all.toString()));
 
         assertThat(line).matches("[\\x20-\\x7f]*\n");
         assertThat(new ObjectMapper().readTree(line).get("user_agent").asText()).isEqualTo(all.toString());
@@ -95,7 +96,7 @@ class LineFormatTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     void clientsCannotForgeLinesOrControlATerminal(boolean json) throws IOException {
-        LineFormat format = json ? new JsonLineFormat() : new CombinedLineFormat();
+        LineFormat format = json ? new JsonLineFormat(address -> address) : new CombinedLineFormat();
         for (String hostile : HOSTILE) {
             String line = line(format, Records.full("/" + hostile, "ua" + hostile + "end"));
             assertThat(line.substring(0, line.length() - 1)).matches("[\\x20-\\x7e]*");

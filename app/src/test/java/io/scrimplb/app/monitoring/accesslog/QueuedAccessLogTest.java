@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -80,7 +81,8 @@ class QueuedAccessLogTest {
     }
 
     private static QueuedAccessLog start(AccessLogConfig.Format format, Path file) {
-        return QueuedAccessLog.of(new AccessLogConfig(format, Optional.ofNullable(file), 0, 1))
+        return QueuedAccessLog.of(
+                        new AccessLogConfig(format, Optional.ofNullable(file), 0, 1), UnaryOperator.identity())
                 .orElseThrow()
                 .start();
     }
@@ -192,7 +194,9 @@ class QueuedAccessLogTest {
     void aSlowReaderCausesDroppedRecordsAndNeverBlocks() throws InterruptedException {
         FakeTarget target = new FakeTarget();
         target.gate = new CountDownLatch(1);
-        QueuedAccessLog log = new QueuedAccessLog(JsonLineFormat::new, writer(target, new AtomicLong())).start();
+        QueuedAccessLog log = new QueuedAccessLog(
+                        () -> new JsonLineFormat(address -> address), writer(target, new AtomicLong()))
+                .start();
         log.write(Records.full("/first", "x"));
         assertThat(target.stalled.await(10, TimeUnit.SECONDS)).isTrue();
         int records = 40_000;
@@ -213,7 +217,9 @@ class QueuedAccessLogTest {
     void longTextsDoNotFillTheMemory() throws InterruptedException {
         FakeTarget target = new FakeTarget();
         target.gate = new CountDownLatch(1);
-        QueuedAccessLog log = new QueuedAccessLog(JsonLineFormat::new, writer(target, new AtomicLong())).start();
+        QueuedAccessLog log = new QueuedAccessLog(
+                        () -> new JsonLineFormat(address -> address), writer(target, new AtomicLong()))
+                .start();
         log.write(Records.full("/first", "x"));
         assertThat(target.stalled.await(10, TimeUnit.SECONDS)).isTrue();
         String agent = "a".repeat(100_000);

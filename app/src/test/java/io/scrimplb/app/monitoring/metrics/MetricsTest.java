@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -87,7 +88,7 @@ class MetricsTest {
     @Test
     void trafficHasTheDocumentedNames() throws IOException {
         someTraffic();
-        LoadBalancerMetrics.traffic(metrics, traffic);
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
         String backend = "{app=\"blog\",backend=\"web-1@10.0.0.3:3000\"";
         assertThat(scrape())
                 .containsEntry("scrimp_requests_total{app=\"blog\",code_class=\"2xx\",listener=\"8080\"}", 1.0)
@@ -174,7 +175,7 @@ class MetricsTest {
     @Test
     void removedThingsHaveNoSeries() throws IOException {
         someTraffic();
-        LoadBalancerMetrics.traffic(metrics, traffic);
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
         assertThat(scrape().keySet()).anyMatch(series -> series.contains("web-1"));
         traffic.endpoints.clear();
         traffic.requests.clear();
@@ -189,7 +190,7 @@ class MetricsTest {
             counters.finished(0, 200, 1_000_000, NOW);
             traffic.requests.add(counters);
         }
-        LoadBalancerMetrics.traffic(metrics, traffic);
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
         String other = "scrimp_requests_total{app=\"other\",code_class=\"2xx\",listener=\"8080\"}";
         // One series is reserved for requests without an application.
         assertThat(scrape()).containsEntry(other, 11.0);
@@ -209,14 +210,14 @@ class MetricsTest {
             counters.begun(0, NOW);
             traffic.endpoints.add(counters);
         }
-        LoadBalancerMetrics.traffic(metrics, traffic);
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
         assertThat(scrape()).containsEntry("scrimp_backend_inflight{app=\"blog\",backend=\"other\"}", 5.0);
     }
 
     @Test
     void aHostileNameCannotForgeALine() throws IOException {
         traffic.requests.add(new RequestCounters("x\"} 1\nscrimp_forged 1", "8080", 1));
-        LoadBalancerMetrics.traffic(metrics, traffic);
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
         assertThat(scrape()).doesNotContainKey("scrimp_forged");
     }
 

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,7 +56,7 @@ class ScrapeCostTest {
             }
             traffic.conditions.add(new UpstreamCondition(name, 0, states));
         }
-        LoadBalancerMetrics.traffic(metrics, traffic);
+        LoadBalancerMetrics.traffic(metrics, traffic, UnaryOperator.identity());
     }
 
     @AfterEach

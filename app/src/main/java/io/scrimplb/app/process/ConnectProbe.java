@@ -1,8 +1,9 @@
-package io.scrimplb.app.monitoring.doctor;
+package io.scrimplb.app.process;
 
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
@@ -14,14 +15,18 @@ import java.util.Deque;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.Map;
+import jdk.net.ExtendedSocketOptions;
 import org.jspecify.annotations.Nullable;
 
-/** Tries TCP connections, many at a time, and closes them at once. Stateless. */
-final class ConnectProbe {
+/**
+ * Tries TCP connections, many at a time. On Linux it resets each one before its handshake is complete, so the program that listens never
+ * sees it: it logs nothing, and a database counts no aborted connection. Stateless.
+ */
+public final class ConnectProbe {
     /** Attempts at a time. */
-    static final int PARALLEL = 256;
+    public static final int PARALLEL = 256;
 
-    enum Result {
+    public enum Result {
         OPEN("answers"),
         REFUSED("refuses connections"),
         /** Nothing came back: mostly a firewall, or a machine that is off. */
@@ -36,7 +41,7 @@ final class ConnectProbe {
         }
 
         /** Follows the name of an address in a sentence. */
-        String text() {
+        public String text() {
             return text;
         }
     }
@@ -51,7 +56,7 @@ final class ConnectProbe {
      * @param limit for each connection. After a lost packet the system tries again after 1 s, so take more than that
      * @return a result for each address, in the order of the addresses
      */
-    static Map<InetSocketAddress, Result> connect(Collection<InetSocketAddress> addresses, Duration limit) {
+    public static Map<InetSocketAddress, Result> connect(Collection<InetSocketAddress> addresses, Duration limit) {
         Map<InetSocketAddress, Result> results = new LinkedHashMap<>();
         Deque<InetSocketAddress> waiting = new ArrayDeque<>(new LinkedHashSet<>(addresses));
         waiting.forEach(address -> results.put(address, Result.SILENT));
@@ -74,6 +79,12 @@ final class ConnectProbe {
         try {
             channel = SocketChannel.open();
             channel.configureBlocking(false);
+            if (channel.supportedOptions().contains(ExtendedSocketOptions.TCP_QUICKACK)) {
+                // The kernel then holds the last packet of the handshake back for 200 ms, and closing sends a reset
+                // instead.
+                channel.setOption(ExtendedSocketOptions.TCP_QUICKACK, false);
+                channel.setOption(StandardSocketOptions.SO_LINGER, 0);
+            }
             if (channel.connect(address)) {
                 results.put(address, Result.OPEN);
                 channel.close();

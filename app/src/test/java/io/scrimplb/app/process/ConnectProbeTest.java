@@ -1,8 +1,8 @@
-package io.scrimplb.app.monitoring.doctor;
+package io.scrimplb.app.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.monitoring.doctor.ConnectProbe.Result;
+import io.scrimplb.app.process.ConnectProbe.Result;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -1,0 +1,145 @@
+package io.scrimplb.app.monitoring.problems;
+
+import io.scrimplb.app.process.Problem;
+import io.scrimplb.app.process.Subject;
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.EndpointFact;
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** Why endpoints do not work, from all that knows something, at one moment. Not thread-safe. */
+final class EndpointFindings {
+    private final ReportedProblems reported;
+    private final Map<String, String> ofProxy;
+    private final Function<EndpointStatus, Optional<String>> ofWatch;
+    private final Map<String, Instant> before;
+    private final Map<String, Instant> silentSince = new HashMap<>();
+    private final Map<String, MemberStatus> members = new HashMap<>();
+
+    /** The entries that are about an application which their member offers, with the handle of that member. */
+    private final Set<Map.Entry<String, MemberProblems.Entry>> placed = new HashSet<>();
+
+    /**
+     * An endpoint with what is known against it.
+     *
+     * @param cause continues a sentence that begins with its label; empty if it works, or is stopped on purpose
+     * @param notes what its member says about the application, unless that is the cause
+     */
+    record Judged(EndpointStatus endpoint, String cause, List<String> notes) {}
+
+    /**
+     * @param ofProxy as {@link EndpointProblems#causes}
+     * @param ofWatch the cause if this load balancer finds nothing listening there
+     * @param before {@link #silentSince} of the last findings
+     */
+    EndpointFindings(
+            List<MemberStatus> all,
+            ReportedProblems reported,
+            Map<String, String> ofProxy,
+            Function<EndpointStatus, Optional<String>> ofWatch,
+            Map<String, Instant> before) {
+        this.before = before;
+        this.reported = reported;
+        this.ofProxy = ofProxy;
+        this.ofWatch = ofWatch;
+        all.forEach(member -> members.put(member.handle(), member));
+    }
+
+    Judged judge(String application, EndpointStatus endpoint) {
+        MemberStatus member = members.get(endpoint.member());
+        MemberProblems report = member == null ? MemberProblems.NONE : reported.of(member);
+        String silent = "";
+        List<String> notes = List.of();
+        for (MemberProblems.Entry entry : report.problems()) {
+            if (entry.kind().equals(Subject.APPLICATION) && entry.name().equals(UpstreamSpec.localName(application))) {
+                placed.add(Map.entry(endpoint.member(), entry));
+                if (entry.endpoint().isEmpty()) {
+                    notes = Stream.concat(notes.stream(), Stream.of(entry.message()))
+                            .toList();
+                } else if (entry.endpoint()
+                        .equals(endpoint.name().isEmpty() ? Integer.toString(port(endpoint)) : endpoint.name())) {
+                    silent = entry.message();
+                }
+            }
+        }
+        String target = report.targets().isEmpty() || !endpoint.name().isEmpty()
+                ? null
+                : report.targets().get(port(endpoint));
+        EndpointStatus named = target == null ? endpoint : endpoint.serving(target);
+        if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
+            return new Judged(named, "", notes);
+        }
+        boolean unfit = endpoint.facts().containsKey(EndpointFact.EJECTED)
+                || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
+        // The member knows best.
+        if (!silent.isEmpty()) {
+            return new Judged(unfit ? named : silent(application, named), silent, notes);
+        }
+        if (unfit && !notes.isEmpty()) {
+            return new Judged(named, notes.get(0), notes.subList(1, notes.size()));
+        }
+        String cause = ofProxy.isEmpty() ? "" : ofProxy.getOrDefault(application + ' ' + endpoint.address(), "");
+        if (cause.isEmpty()) {
+            cause = unfit
+                    ? "is not ready: run 'scrimp status' on its machine"
+                    : ofWatch.apply(endpoint).orElse("");
+        }
+        if (member != null && cause.startsWith(EndpointProblems.UNREACHABLE)) {
+            cause = reported.nat(member).orElse(cause);
+        }
+        return new Judged(unfit || cause.isEmpty() ? named : silent(application, named), cause, notes);
+    }
+
+    private EndpointStatus silent(String application, EndpointStatus endpoint) {
+        String key = application + ' ' + endpoint.address();
+        return endpoint.silentSince(silentSince.computeIfAbsent(key, first -> before.getOrDefault(key, Instant.now())));
+    }
+
+    /** Since when endpoints are silent, for the next findings. */
+    Map<String, Instant> silentSince() {
+        return silentSince;
+    }
+
+    static boolean isOutOfService(EndpointStatus endpoint) {
+        return endpoint.facts().containsKey(EndpointFact.DRAINING)
+                || endpoint.facts().containsKey(EndpointFact.DISABLED);
+    }
+
+    /** 0 if it has none. */
+    private static int port(EndpointStatus endpoint) {
+        int colon = endpoint.address().lastIndexOf(':');
+        return colon < 0 ? 0 : Integer.parseInt(endpoint.address().substring(colon + 1));
+    }
+
+    /** What a member reports besides the applications that {@link #judge} has found there. */
+    List<MemberProblems.Entry> rest(MemberStatus member) {
+        // An endpoint that the load balancer refuses has a problem already.
+        return reported.of(member).problems().stream()
+                .filter(entry -> entry.endpoint().isEmpty() && !placed.contains(Map.entry(member.handle(), entry)))
+                .toList();
+    }
+
+    /** Whether a problem of this load balancer's own machine has come with its report too. */
+    boolean isPlaced(MemberStatus self, Problem problem) {
+        return !placed.isEmpty()
+                && placed.contains(Map.entry(
+                        self.handle(),
+                        new MemberProblems.Entry(
+                                problem.subject().kind(),
+                                problem.subject().name(),
+                                "",
+                                problem.severity() == Problem.Severity.ERROR,
+                                problem.message())));
+    }
+}

@@ -1,0 +1,176 @@
+package io.scrimplb.app.process;
+
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
+
+/**
+ * Finds out whether programs listen, without a connection that they would see. For this machine it reads the {@link SocketTable}. For other
+ * hosts, and for a port that the table lacks, it uses the {@link ConnectProbe}. Thread-safe.
+ *
+ * @param <T> names a program
+ */
+public final class PortWatch<T> {
+    /** Between two looks at a program that listens. */
+    static final Duration PERIOD = Duration.ofSeconds(6);
+
+    /** The same for one that does not. */
+    static final Duration WHILE_MISSING = Duration.ofSeconds(2);
+
+    /** Programs to which one {@link #look} connects. With many, each has its turn less often. */
+    static final int MAX_PROBED = 32;
+
+    /** Enough for a lost packet, which is sent again after 1 s. */
+    private static final Duration CONNECT = Duration.ofMillis(1_500);
+
+    /** One miss may be a restart. */
+    private static final int MISSES = 2;
+
+    /**
+     * Why a program cannot be reached.
+     *
+     * @param instead another address of this machine at which its port is open
+     */
+    public record Silence(ConnectProbe.Result result, Optional<InetAddress> instead) {}
+
+    private static final class Target {
+        final List<InetSocketAddress> addresses;
+        final List<InetSocketAddress> local;
+        long dueNanos;
+        int misses;
+        boolean done;
+        Optional<InetAddress> instead = Optional.empty();
+
+        Target(List<InetSocketAddress> addresses, long nowNanos) {
+            this.addresses = addresses;
+            this.local =
+                    addresses.stream().filter(one -> isLocal(one.getAddress())).toList();
+            this.dueNanos = nowNanos;
+        }
+    }
+
+    private final Function<T, List<InetSocketAddress>> addresses;
+    private final boolean once;
+    private final Map<T, Target> targets = new HashMap<>();
+    private final Map<T, Silence> silent = new ConcurrentHashMap<>();
+    private CompletableFuture<?> probing = CompletableFuture.completedFuture(true);
+
+    /**
+     * @param addresses at one of which a program has to listen; a wildcard stands for any address of this machine
+     * @param once whether to leave a program alone after it has answered
+     */
+    public PortWatch(Function<T, List<InetSocketAddress>> addresses, boolean once) {
+        this.addresses = addresses;
+        this.once = once;
+    }
+
+    /** Whether an address belongs to this machine. */
+    public static boolean isLocal(InetAddress address) {
+        try {
+            return address.isLoopbackAddress()
+                    || address.isAnyLocalAddress()
+                    || NetworkInterface.getByInetAddress(address) != null;
+        } catch (SocketException e) {
+            return false;
+        }
+    }
+
+    /** The programs that do not listen. A live view. */
+    public Map<T, Silence> silent() {
+        return Collections.unmodifiableMap(silent);
+    }
+
+    /**
+     * Looks at those that are due, and forgets all that are not named. Call it about once a second. Never waits for the network.
+     *
+     * @return completed when the results are in
+     */
+    public synchronized CompletableFuture<?> look(Set<T> wanted, long nowNanos) {
+        targets.keySet().retainAll(wanted);
+        silent.keySet().retainAll(wanted);
+        if (!probing.isDone()) {
+            return probing;
+        }
+        Map<Integer, List<InetAddress>> listening = null;
+        List<Map.Entry<T, Target>> open = new ArrayList<>();
+        for (T program : wanted) {
+            Target target = targets.computeIfAbsent(program, key -> new Target(addresses.apply(key), nowNanos));
+            if (target.done || nowNanos - target.dueNanos < 0) {
+                continue;
+            }
+            if (!target.local.isEmpty()) {
+                listening = listening == null ? listening() : listening;
+                List<InetAddress> hosts =
+                        listening.getOrDefault(target.local.get(0).getPort(), List.of());
+                if (hosts.stream().anyMatch(host -> covers(host, target))) {
+                    found(program, target, ConnectProbe.Result.OPEN, nowNanos);
+                    continue;
+                }
+                target.instead = hosts.stream().findFirst();
+            }
+            open.add(Map.entry(program, target));
+        }
+        if (!open.isEmpty()) {
+            open.sort(Comparator.comparingLong(one -> one.getValue().dueNanos - nowNanos));
+            probing =
+                    Worker.runOnce("ports", () -> probe(open.subList(0, Math.min(MAX_PROBED, open.size())), nowNanos));
+        }
+        return probing;
+    }
+
+    private static Map<Integer, List<InetAddress>> listening() {
+        Map<Integer, List<InetAddress>> byPort = new HashMap<>();
+        for (SocketTable.Entry socket : SocketTable.listeners()) {
+            byPort.computeIfAbsent(socket.local().getPort(), port -> new ArrayList<>())
+                    .add(socket.local().getAddress());
+        }
+        return byPort;
+    }
+
+    private static boolean covers(InetAddress listener, Target target) {
+        return listener.isAnyLocalAddress()
+                || target.local.stream()
+                        .map(InetSocketAddress::getAddress)
+                        .anyMatch(one -> one.isAnyLocalAddress() || one.equals(listener));
+    }
+
+    private void probe(List<Map.Entry<T, Target>> open, long nowNanos) {
+        Map<InetSocketAddress, ConnectProbe.Result> results = ConnectProbe.connect(
+                open.stream().flatMap(one -> one.getValue().addresses.stream()).toList(), CONNECT);
+        for (Map.Entry<T, Target> one : open) {
+            List<ConnectProbe.Result> own = one.getValue().addresses.stream()
+                    .map(address -> results.getOrDefault(address, ConnectProbe.Result.SILENT))
+                    .toList();
+            found(one.getKey(), one.getValue(), Collections.min(own), nowNanos);
+        }
+    }
+
+    private synchronized void found(T program, Target target, ConnectProbe.Result result, long nowNanos) {
+        if (!target.equals(targets.get(program))) {
+            return;
+        }
+        if (result == ConnectProbe.Result.OPEN) {
+            silent.remove(program);
+            target.misses = 0;
+            target.done = once;
+            // All at the same time, so that one reading of the table serves them.
+            target.dueNanos = nowNanos + PERIOD.toNanos() - Math.floorMod(nowNanos, PERIOD.toNanos());
+        } else if (++target.misses >= MISSES) {
+            silent.put(program, new Silence(result, target.instead));
+            target.dueNanos = nowNanos + WHILE_MISSING.toNanos();
+        }
+    }
+}

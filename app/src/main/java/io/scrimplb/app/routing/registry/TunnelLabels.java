@@ -1,0 +1,59 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.membership.AddressText;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The {@linkplain EndpointLabels labels} of the endpoints behind tunnels, for where only the address is known. Thread-safe; takes no lock. */
+public final class TunnelLabels {
+    private volatile Map<String, String> present = Map.of();
+
+    /** Requests may outlast their endpoint. */
+    private volatile Map<String, String> before = Map.of();
+
+    /** Takes a spec before the proxy gets it. */
+    public void follow(ProxySpec spec) {
+        Map<String, String> next = new HashMap<>();
+        for (UpstreamSpec upstream : spec.upstreams()) {
+            for (EndpointSpec endpoint : upstream.endpoints()) {
+                if (TunnelAddress.is(endpoint.address().getAddress())) {
+                    String address = AddressText.of(endpoint.address());
+                    boolean plain = endpoint.name()
+                            .equals(Integer.toString(endpoint.address().getPort()));
+                    next.put(
+                            address,
+                            EndpointLabels.of(
+                                    RegisteredMember.nameIn(endpoint.member()), address, plain ? "" : endpoint.name()));
+                }
+            }
+        }
+        if (!next.equals(present)) {
+            before = present;
+            present = next;
+        }
+    }
+
+    /** The label for an invented address. Any other stays as it is. */
+    public String of(String address) {
+        if (!EndpointLabels.isInternal(address)) {
+            return address;
+        }
+        String label = present.getOrDefault(address, before.get(address));
+        return label == null ? EndpointLabels.ofUnknown(address) : label;
+    }
+
+    /** Replaces all invented addresses in a text. */
+    public String inText(String text) {
+        return text.contains(EndpointLabels.TUNNEL)
+                ? Pattern.compile("\\[100:[0-9a-f:]+]:[0-9]+")
+                        .matcher(text)
+                        .replaceAll(found -> Matcher.quoteReplacement(of(found.group())))
+                : text;
+    }
+}

@@ -1,0 +1,57 @@
+package io.scrimplb.membership.announce;
+
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.membership.wire.WireMessage;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * When this member sends its own problems: after a change, and a few times more, because a message may be lost. Not thread-safe. Times are
+ * milliseconds of any clock that does not go backwards.
+ */
+final class ProblemSchedule {
+    /** Shortest time between two messages, ms. */
+    static final long PAUSE_MILLIS = 1_000;
+
+    /** The pauses before the repetitions, ms. */
+    private static final List<Long> REPEAT_MILLIS = List.of(2_000L, 8_000L, 60_000L);
+
+    private static final long NEVER = Long.MAX_VALUE;
+
+    private MemberProblems current = MemberProblems.NONE;
+    private boolean everHadAny;
+    private int repetitions;
+    private long sentAt = Long.MIN_VALUE / 2;
+    private long due = NEVER;
+
+    void set(MemberProblems next, long now) {
+        if (!next.equals(current)) {
+            current = next;
+            everHadAny = true;
+            again(now);
+        }
+    }
+
+    /** A load balancer may have missed them. */
+    void again(long now) {
+        if (everHadAny) {
+            repetitions = 0;
+            due = Math.min(due, Math.max(now, sentAt + PAUSE_MILLIS));
+        }
+    }
+
+    /** The message to send to all load balancers now, if any. */
+    Optional<WireMessage> due(long now) {
+        if (due > now) {
+            return Optional.empty();
+        }
+        sentAt = now;
+        due = repetitions < REPEAT_MILLIS.size() ? now + REPEAT_MILLIS.get(repetitions++) : NEVER;
+        return Optional.of(new WireMessage.OwnProblems(current));
+    }
+
+    OptionalLong nextDue() {
+        return due == NEVER ? OptionalLong.empty() : OptionalLong.of(due);
+    }
+}
