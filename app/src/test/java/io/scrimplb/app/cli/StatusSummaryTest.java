@@ -14,108 +14,50 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** The sentence of {@code scrimp status}, and the table of {@code scrimp top}. */
 class StatusSummaryTest {
-    private static final ReportedProblem REFUSED =
-            new ReportedProblem("application shop", "10.0.0.7:8082 refuses connections: start the application there");
+    private static final ReportedProblem REFUSED = new ReportedProblem(
+            "application shop", true, "shop is down", "web1:8082 accepts no connections: start it", "down");
 
     @Test
-    void theSentenceNamesTheWorstApplicationWithItsCause() {
-        App blog = app("blog", 100, "", "unhealthy");
-        App shop = app("shop", 5, "ejected");
+    void theSentenceHasTheFirstProblemWithItsOwnCause() {
+        ReportedProblem other =
+                new ReportedProblem("application blog", true, "blog is down", "its machine is away", "down");
 
-        assertThat(StatusSummary.sentence(fleet(List.of(blog, shop), REFUSED)))
-                .isEqualTo("shop is down: " + REFUSED.message());
-        assertThat(StatusSummary.sentence(fleet(List.of(blog))))
-                .isEqualTo("All applications are served, but blog has endpoints out of service: 10.0.0.7:80 is"
-                        + " unhealthy");
-        assertThat(StatusSummary.sentence(fleet(List.of(app("wiki", 0)))))
-                .isEqualTo(
-                        "wiki is down: the machine of wiki is away, or its container has stopped or does not answer yet");
+        assertThat(StatusSummary.sentence(fleet(List.of(app("shop", 5, "ejected")), REFUSED, other)))
+                .isEqualTo("shop is down: " + REFUSED.message() + " (and 1 more problem)");
+        assertThat(StatusSummary.sentence(fleet(List.of(), REFUSED))).startsWith("shop is down");
     }
 
     @Test
-    void anEndpointThatWaitsForItsVersionIsNoTrouble() {
-        assertThat(StatusSummary.state(app("blog", 100, "", "waiting"))).isEqualTo("ok");
-        assertThat(StatusSummary.state(app("blog", 100, "", "waiting", "ejected")))
-                .isEqualTo("degraded: ejected");
-    }
-
-    @Test
-    void anApplicationWithAProblemIsNotOk() throws IOException {
+    void theStateOfAnApplicationFollowsFromItsProblems() throws IOException {
         StatusView fleet = StatusView.read(false, new ObjectMapper().readTree("""
-                { "applications": [ { "name": "blog", "endpoints": [{}] }, { "name": "site", "endpoints": [{}] } ],
-                  "problems": [ { "object": "application site", "message": "cannot serve /srv/site" } ] }
-                """));
+        { "applications": [
+            { "name": "blog", "endpoints": [{}, { "state": "waiting" }] },
+            { "name": "half", "endpoints": [{}, { "state": "draining" }] },
+            { "name": "site", "endpoints": [{}] },
+            { "name": "wiki", "endpoints": [{ "state": "ejected" }] } ],
+          "problems": [ { "object": "application site" }, { "object": "application wiki", "condition": "down" } ] }
+        """));
 
         assertThat(fleet.applications().stream().sorted(StatusSummary.BY_TROUBLE))
                 .map(application -> application.name() + " " + StatusSummary.state(application))
-                .containsExactly("site needs attention", "blog ok");
+                .containsExactly("wiki down: ejected", "site needs attention", "blog ok", "half ok: draining");
     }
 
     @Test
     void theSentenceDoesNotClaimMoreThanIsKnown() {
         App blog = app("blog", 100, "");
+        Member alone = new Member("vps", "load-balancer", "10.0.0.1:9999", "present");
 
         assertThat(StatusSummary.sentence(fleet(List.of(blog))))
                 .isEqualTo("No known problem: 1 application on 1 backend, served by 2 load balancers");
-        assertThat(StatusSummary.sentence(
-                        fleet(List.of(blog), new ReportedProblem("listener 443", "port 443 is in use"))))
-                .endsWith("with a problem: port 443 is in use");
         assertThat(StatusSummary.sentence(fleet(List.of())))
                 .startsWith("There is no application yet. Add one: scrimp add");
-        assertThat(StatusSummary.sentence(fleet(List.of(), new ReportedProblem("seeds", "a seed does not answer"))))
-                .isEqualTo("There is no application yet, and a seed does not answer");
-        assertThat(StatusSummary.sentence(fleet(List.of(), new ReportedProblem("cluster", "a member was refused"))))
-                .contains("scrimp add");
-        Member alone = new Member("vps", "load-balancer", "10.0.0.1:9999", "present");
         assertThat(StatusSummary.sentence(new StatusView(false, List.of(blog), List.of(alone), List.of(), List.of())))
                 .isEqualTo("No known problem: 1 application, served by 1 load balancer");
-    }
-
-    @Test
-    void anApplicationWhoseClientsGetErrorsIsNotOkAlthoughItsChecksPass() {
-        App shop = shop(4, Map.of(), endpoint("a:80", "fit", 6, 0), endpoint("b:80", "fit", 4, 4));
-
-        assertThat(StatusSummary.state(shop)).isEqualTo("failing");
-        assertThat(StatusSummary.sentence(fleet(List.of(app("blog", 9, "", "unhealthy"), shop))))
-                .startsWith("shop fails 40 % of its requests: the errors come from b:80 on web-b:80");
-        assertThat(StatusSummary.sentence(
-                        fleet(List.of(shop(4, Map.of("connect-failed", 4.0), endpoint("a:80", "fit", 6, 0))))))
-                .isEqualTo("shop fails 40 % of its requests: the load balancer gives the cause connect-failed");
-        assertThat(StatusSummary.sentence(fleet(List.of(
-                        shop(4, Map.of("unauthorized", 5.0, "misdirected", 1.0), endpoint("a:80", "fit", 6, 4))))))
-                .as("a question for the password is no failure")
-                .contains("the application itself answers with errors");
-        assertThat(StatusSummary.state(
-                        shop(4, Map.of(), endpoint("a:80", "fit", 6, 0), endpoint("b:80", "draining", 4, 4))))
-                .as("somebody has just helped")
-                .isEqualTo("degraded: draining");
-        assertThat(StatusSummary.state(shop(0.1, Map.of(), endpoint("a:80", "fit", 10, 0.1))))
-                .as("a single error")
-                .isEqualTo("ok");
-    }
-
-    @Test
-    void anEndpointIsOnlyBlamedIfOthersDoBetter() {
-        String unknown =
-                "shop fails 50 % of its requests: the application itself answers with errors; look into its log";
-
-        assertThat(StatusSummary.sentence(fleet(List.of(
-                        shop(5, Map.of(), endpoint("a:80", "draining", 0, 0), endpoint("b:80", "fit", 10, 5))))))
-                .as("the other one gets no requests")
-                .isEqualTo(unknown);
-        assertThat(StatusSummary.sentence(fleet(
-                        List.of(shop(5, Map.of(), endpoint("a:80", "fit", 2, 1), endpoint("b:80", "fit", 8, 4))))))
-                .as("both fail alike")
-                .isEqualTo(unknown);
-        assertThat(StatusSummary.sentence(fleet(
-                        List.of(shop(4, Map.of(), endpoint("a:80", "draining", 6, 0), endpoint("b:80", "fit", 4, 4))))))
-                .as("nothing is left without it")
-                .doesNotContain("drain it");
     }
 
     @Test
@@ -124,16 +66,6 @@ class StatusSummaryTest {
 
         assertThat(StatusSummary.state(shop)).isEqualTo("maintenance");
         assertThat(StatusSummary.sentence(fleet(List.of(shop)))).isEqualTo("shop is closed for maintenance");
-    }
-
-    @Test
-    void applicationsWithTroubleComeFirst() {
-        List<App> sorted = Stream.of(
-                        app("b", 9, ""), app("a", 9, ""), app("half", 1, "", "draining"), app("dead", 0, "unhealthy"))
-                .sorted(StatusSummary.BY_TROUBLE)
-                .toList();
-
-        assertThat(sorted).extracting(App::name).containsExactly("dead", "half", "a", "b");
     }
 
     @Test

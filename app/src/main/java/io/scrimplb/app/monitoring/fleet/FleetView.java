@@ -52,6 +52,9 @@ public final class FleetView implements Feature {
 
     private final LocalReport local;
     private final FleetExchange exchange;
+    private final UsageReports usage;
+    private final HostReport host = new HostReport();
+    private final EventLog events;
     private final Map<String, CacheEntry> cache = new LinkedHashMap<>();
 
     public FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers) {
@@ -64,6 +67,8 @@ public final class FleetView implements Feature {
      */
     FleetView(LocalReport local, EventLog events, TrafficHistory history, Peers peers, Duration limit, Clock clock) {
         this.local = local;
+        this.events = events;
+        this.usage = new UsageReports(local, history, events);
         FleetExchange.Source source = (part, argument) -> switch (part) {
             case APPLICATIONS -> local.applications(argument);
             case LOAD_BALANCERS -> local.loadBalancer();
@@ -72,11 +77,14 @@ public final class FleetView implements Feature {
             case LISTENERS -> local.listeners();
             case CERTIFICATES -> local.certificates();
             case SEEDS -> local.seeds();
-            case PROBLEMS -> ProblemJson.write(local.recent().problems());
+            case PROBLEMS -> ProblemJson.write(local.recentStatus().problems());
             case EVENTS -> events.since(argument);
             case REQUESTS -> local.requests(argument);
             case LOG -> local.log(LogQuery.parse(argument));
             case HISTORY -> history.read(HistoryQuery.parse(argument));
+            case OVERVIEW -> usage.overview(OverviewQuery.parse(argument));
+            case USAGE -> usage.days(argument);
+            case MACHINES -> host.read(local.recentStatus());
         };
         this.exchange = new FleetExchange(source, peers, Worker.named("fleet"), limit, clock);
     }
@@ -105,6 +113,16 @@ public final class FleetView implements Feature {
         }
     }
 
+    /** See {@link LocalReport#recentStatus}. */
+    public AdminStatus recentStatus() {
+        return local.recentStatus();
+    }
+
+    /** When machines have left the cluster last, by their names, as far as the events of this load balancer tell. */
+    public Map<String, Instant> departures() {
+        return events.departures();
+    }
+
     private CacheEntry cached(String query) {
         synchronized (cache) {
             CacheEntry found = cache.remove(query);
@@ -123,7 +141,7 @@ public final class FleetView implements Feature {
         Instant now = Instant.now().truncatedTo(ChronoUnit.MILLIS);
         FleetExchange.Responses responses =
                 exchange.query(part, part == FleetPart.EVENTS ? EventMerge.from(argument) : argument);
-        Map<String, String> names = names((part == FleetPart.PROBLEMS ? local.recent() : local.status()).members());
+        Map<String, String> names = names();
         // The own answer first, so that its texts count.
         Map<String, ArrayNode> byName = new LinkedHashMap<>();
         byName.put(names.getOrDefault("", "this"), responses.entries().get(""));
@@ -155,7 +173,9 @@ public final class FleetView implements Feature {
             case REQUESTS -> requests(byName, LocalReport.MAX_REQUESTS, list);
             case LOG -> requests(byName, LogQuery.parse(argument).limit(), list);
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
-            case PROBLEMS -> {
+            case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
+            case USAGE -> usage.mergeDays(byName, list);
+            case PROBLEMS ->
                 ProblemJson.merge(
                         byName,
                         exchange.others().stream()
@@ -163,20 +183,18 @@ public final class FleetView implements Feature {
                                 .map(Member::name)
                                 .toList(),
                         list);
-                merged.put("count", list.size());
-            }
             default -> union(byName, list);
         }
         return merged;
     }
 
     /** Names of load balancers by their ids. That of this one has the key "". */
-    private Map<String, String> names(List<MemberStatus> members) {
+    private Map<String, String> names() {
         Map<String, String> names = new HashMap<>();
         for (Member other : exchange.others()) {
             names.put(other.id(), other.name());
         }
-        for (MemberStatus member : members) {
+        for (MemberStatus member : local.recentStatus().members()) {
             names.put(member.self() ? "" : member.id(), member.handle());
         }
         return names;

@@ -90,7 +90,7 @@ public final class HighErrorRate {
         if (suspects.isEmpty()) {
             return;
         }
-        TrafficSample sample = new TrafficSample(traffic, nowNanos);
+        TrafficSample sample = new TrafficSample(traffic, nowNanos, suspects::contains);
         for (ApplicationStatus application : applications) {
             String name = application.name();
             if (suspects.contains(name)) {

@@ -113,7 +113,7 @@ final class ApplicationProblems {
                                     down(
                                             name,
                                             one.label()
-                                                    + " was taken out of service, and no other endpoint is left: put it back with 'scrimp drain --undo' or in the console, or close the application for maintenance")));
+                                                    + " was taken out of service, and no other endpoint is left: put it back into service (in the console, or with 'scrimp drain --undo'), or close the application for maintenance")));
         }
         versions(application, found);
         return found;

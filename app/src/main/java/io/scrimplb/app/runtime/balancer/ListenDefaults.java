@@ -33,12 +33,17 @@ public record ListenDefaults(InetAddress address, int port, int httpsPort, boole
 
     /** For a load balancer that serves clients. */
     public ListenDefaults(InetAddress address, int port, int httpsPort) {
-        this(address, port, httpsPort, true, "");
+        this(address, port, httpsPort, true);
+    }
+
+    /** With ports that somebody has chosen. */
+    public ListenDefaults(InetAddress address, int port, int httpsPort, boolean open) {
+        this(address, port, httpsPort, open, "");
     }
 
     /** For {@code scrimp orchestrator}. The ports only tell which applications would share one. */
     public static ListenDefaults closed() {
-        return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false, "");
+        return new ListenDefaults(InetAddress.getLoopbackAddress(), HTTP_PORT, ListenerTlsPolicy.HTTPS_PORT, false);
     }
 
     /**

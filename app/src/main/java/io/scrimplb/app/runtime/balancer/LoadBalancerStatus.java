@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 /** The status that a load balancer's admin address shows. Thread-safe. */
 final class LoadBalancerStatus implements Feature {
     /** Up to this number of applications, making the status costs next to nothing. */
-    private static final int FEW = 200;
+    private static final int FEW = 500;
 
     /** With more, the list of problems may be this old. */
     private static final Duration OLDEST = Duration.ofSeconds(5);
 
     /** The monitor makes a status about once a second anyway. */
-    private static final Duration LAST_POLL = Duration.ofMillis(1_200);
+    private static final Duration LAST_POLL = Duration.ofMillis(1_500);
 
     private final long startNanos = System.nanoTime();
     private final CertificateRegistry certificates;
@@ -77,7 +77,11 @@ final class LoadBalancerStatus implements Feature {
     public void open(FeatureContext context) {
         listed = context::problems;
         context.addListener(reported);
-        context.addCheck(problems::check);
+        context.addCheck(() -> {
+            // The checks follow the endpoints of the last status.
+            var unused = polled();
+            problems.check();
+        });
         context.addProblems(() -> listen.obstacles().isEmpty() || !usesDefaultPort()
                 ? List.of()
                 : List.of(new Problem("standard ports", listen.obstacles())));
@@ -125,21 +129,12 @@ final class LoadBalancerStatus implements Feature {
         return latest;
     }
 
-    /** For those who ask for the problems again and again. */
-    AdminStatus recent() {
-        return notOlderThan(Duration.ZERO);
-    }
-
-    /** For the alerts, which thus cost nothing while all is well. */
-    AdminStatus polled() {
-        return notOlderThan(LAST_POLL);
-    }
-
-    private synchronized AdminStatus notOlderThan(Duration ifFew) {
+    /** The last status if it is new enough. So the alerts and the checks cost next to nothing. */
+    synchronized AdminStatus polled() {
         AdminStatus last = latest;
         return last != null
                         && System.nanoTime() - latestNanos
-                                < (last.applications().size() > FEW ? OLDEST : ifFew).toNanos()
+                                < (last.applications().size() > FEW ? OLDEST : LAST_POLL).toNanos()
                 ? last
                 : now();
     }

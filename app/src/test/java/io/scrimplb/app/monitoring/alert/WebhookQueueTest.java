@@ -66,7 +66,7 @@ class WebhookQueueTest {
                 BoundedHttpClient::remote,
                 Duration.ofMillis(20),
                 worker,
-                message -> delivered.add(message.finding().name()),
+                message -> delivered.add(message.finding().subject()),
                 Clock.systemUTC());
     }
 
@@ -101,12 +101,24 @@ class WebhookQueueTest {
     }
 
     private void send(String application) {
-        Finding finding = new Finding(IncidentKind.APPLICATION_LOST, application, application, "has no endpoint");
+        Finding finding = new Finding(
+                IncidentKind.APPLICATION_LOST,
+                application,
+                "application " + application,
+                Problem.Severity.ERROR,
+                application + " is down",
+                "start it");
         worker.execute(() -> queue.add(new AlertMessage(finding, BEGIN, Optional.empty())));
     }
 
     private void sendEnd(String application) {
-        Finding finding = new Finding(IncidentKind.APPLICATION_LOST, application, application, "has no endpoint");
+        Finding finding = new Finding(
+                IncidentKind.APPLICATION_LOST,
+                application,
+                "application " + application,
+                Problem.Severity.ERROR,
+                application + " is down",
+                "start it");
         worker.execute(() -> queue.add(new AlertMessage(finding, BEGIN, Optional.of(BEGIN.plusSeconds(60)))));
     }
 
