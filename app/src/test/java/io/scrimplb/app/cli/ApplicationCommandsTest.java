@@ -265,7 +265,7 @@ startBalancer();
     @Test
     void reloadAppliesApplicationsAndNamesWhatNeedsARestart() throws Exception {
         configure("    - {name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}\ncluster-name: other");
-        assertThat(scrimp("reload")).isEqualTo("0 reloaded\nthese changes need a restart: cluster-name");
+        assertThat(scrimp("reload")).isEqualTo("0 only partly in force; these changes need a restart: cluster-name");
         await().atMost(PATIENCE).until(() -> get("/wiki").equals("wiki"));
 
         configure("nonsense: 1");

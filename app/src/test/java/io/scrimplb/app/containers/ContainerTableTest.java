@@ -139,7 +139,7 @@ final class ContainerTableTest {
         table.unreached().forEach(port -> table.searched(port, List.of(way), Optional.empty()));
 
         assertThat(table.result(now, true).problems()).isEmpty();
-        assertThat(table.result(now.plus(ContainerTable.SLOW), true).problems())
+        assertThat(table.result(now.plus(ContainerTable.SILENT), true).problems())
                 .singleElement()
                 .asString()
                 .contains("no connections at 172.17.0.2:80");

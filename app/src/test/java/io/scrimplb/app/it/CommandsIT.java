@@ -95,7 +95,7 @@ class CommandsIT {
         assertThat(drain.stdout())
                 .contains("draining: web (saved on 2 of 2)", "- blog has no endpoint left, so its clients get 503")
                 .endsWith("drained: web");
-        assertThat(launch("two", "status").run().stdout().get(0)).matches("blog, shop are down: .* out of service, .*");
+        assertThat(launch("two", "status").run().stdout().get(0)).matches("(blog|shop) is down: .* out of service, .*");
     }
 
     private static String[] terminal(String command) {

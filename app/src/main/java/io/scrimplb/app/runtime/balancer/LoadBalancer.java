@@ -62,7 +62,6 @@ import io.scrimplb.app.process.state.ClusterMark;
 import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.app.routing.AwayBackends;
-import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -71,6 +70,7 @@ import io.scrimplb.app.routing.health.SharedHealthChecks;
 import io.scrimplb.app.routing.lease.LeaseService;
 import io.scrimplb.app.routing.lease.SavedLeases;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.routing.rollout.service.RolloutService;
 import io.scrimplb.app.routing.rollout.service.SavedRollouts;
 import io.scrimplb.app.routing.rollout.service.VersionMeter;
@@ -78,9 +78,11 @@ import io.scrimplb.app.routing.tree.Parents;
 import io.scrimplb.app.routing.tunnel.TunnelledBackends;
 import io.scrimplb.app.store.ConfigStore;
 import io.scrimplb.app.store.credentials.AccessControl;
+import io.scrimplb.app.store.credentials.CredentialProblems;
 import io.scrimplb.app.store.credentials.CredentialStore;
 import io.scrimplb.app.store.embedded.EmbeddedStore;
 import io.scrimplb.app.store.postgresql.PostgresStore;
+import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
@@ -112,6 +114,7 @@ public final class LoadBalancer implements RunningRole {
     private final Metrics metrics = context.metrics();
     private final CertificateRegistry certificates = new CertificateRegistry(Clock.systemUTC());
     private final ListenDefaults listen;
+    private final TunnelLabels labels;
     private final ProxyEngine proxy;
 
     private final SavedStates files;
@@ -134,6 +137,7 @@ public final class LoadBalancer implements RunningRole {
             ListenDefaults listen,
             ProxyEngine proxy,
             RequestLogs requestLogs,
+            TunnelLabels labels,
             boolean replacing,
             Consumer<ProxyEngine> warmUp) {
         LoadBalancerConfig settings = loaded.config().loadBalancer();
@@ -143,6 +147,7 @@ public final class LoadBalancer implements RunningRole {
         long heapBytes = MemoryPlan.applicationHeapBytes();
         StateDirectory state = new StateDirectory(settings.tls().statePath());
         this.listen = listen;
+        this.labels = labels;
         this.proxy = proxy;
         this.files = new SavedStates(state, Worker::named);
         this.roster = new Roster(peers, files, Worker.named("roster"), new HybridClock(clock, System::nanoTime));
@@ -160,7 +165,6 @@ public final class LoadBalancer implements RunningRole {
         this.admin =
                 new AdminAddress(loaded, Role.LOAD_BALANCER, Optional.of(state.path()), access, this::adminSources);
         proxy.refuseEndpoints(new AdminPorts(admin::address)::contains);
-        this.status = new LoadBalancerStatus(loaded.config().cluster().secured(), certificates);
 
         // ---- Certificates
 
@@ -211,6 +215,7 @@ public final class LoadBalancer implements RunningRole {
                 parents,
                 gate,
                 spec -> auth.bind(console.bind(spec)),
+                labels,
                 listen.open());
         this.control = new ControlLoop(registry, updater, ControlLoop.Timing.defaults(), clock);
         conditions.useRollouts(() -> control.status().registry().applications());
@@ -225,6 +230,8 @@ public final class LoadBalancer implements RunningRole {
         var tunnels = new TunnelledBackends(proxy, control);
         var own = new OwnApplications(loaded, cluster, control, proxy, admin, files, metrics);
         this.hosted = own.hosted();
+        this.status = new LoadBalancerStatus(
+                certificates, control, proxy, config, listen, hosted.announcer()::announcement, this::readable);
         var leases = new LeaseService(
                 control,
                 proxy.healthChecks(),
@@ -293,8 +300,7 @@ public final class LoadBalancer implements RunningRole {
                 access::issue);
         var orchestrator = new OrchestratorFeature(loaded.config(), orchestrated, proxy.traffic(), ready, metrics);
 
-        var monitoring =
-                new Monitoring(this::adminStatus, proxy, routing, config, certificates, cluster, control::spec);
+        var monitoring = new Monitoring(status, proxy, routing, config, certificates, cluster, control::spec, labels);
         Feature stateFiles = Feature.of(files);
 
         // Problems are listed in this order, and cluster events arrive in it. The peers and the readiness have to get a
@@ -306,7 +312,9 @@ public final class LoadBalancer implements RunningRole {
         all.addAll(List.of(bans, rates, Feature.onOpen(to -> to.addResources(BanResources.of(bans)))));
         var records = new Monitoring.Records(requestLogs, events, changes, files, replacing);
         all.addAll(monitoring.features(peers, records, access, conditions, clock));
-        all.addAll(List.of(auth, console, dns, virtualIp, orchestrator, routing, acme));
+        all.addAll(List.of(auth, console, dns, virtualIp, orchestrator, routing, acme, status));
+        all.add(new CredentialProblems(
+                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock));
         all.add(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);
@@ -377,8 +385,7 @@ public final class LoadBalancer implements RunningRole {
             to.addResources(List.of(ReloadResource.of(this::reloadConfiguration)));
             to.addResources(EffectiveConfigResources.of(
                     config::loaded, config::shared, () -> control.status().registry()));
-            to.addResources(
-                    List.of(new ExplainResource(proxy::explain, this::adminStatus, this::withPaths).resource()));
+            to.addResources(List.of(new ExplainResource(proxy::explain, this::adminStatus, this::readable).resource()));
             to.addResources(RolloutResources.of(rollouts));
             to.addResources(
                     new AnnouncementResources(leases, () -> control.status().listeners()).list());
@@ -386,7 +393,6 @@ public final class LoadBalancer implements RunningRole {
             to.addResources(List.of(CertificateResources.of(renewals)));
             to.addResources(ConsoleFiles.resources());
             to.addProblems(uncovered::problems);
-            to.addProblems(() -> EndpointProblems.of(proxy));
         });
     }
 
@@ -408,7 +414,8 @@ public final class LoadBalancer implements RunningRole {
             throws StartException {
         LoadBalancerConfig settings = loaded.config().loadBalancer();
         ClusterIdentity identity = ClusterIdentity.ofLoadBalancer(loaded.config());
-        var requestLogs = new RequestLogs(QueuedAccessLog.of(settings.accessLog()));
+        var labels = new TunnelLabels();
+        var requestLogs = new RequestLogs(QueuedAccessLog.of(settings.accessLog(), labels::of));
         ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults()
                 .withTransport(settings.transport())
                 .withTlsEngine(settings.tlsEngine())
@@ -418,7 +425,14 @@ public final class LoadBalancer implements RunningRole {
         LoadBalancer balancer;
         try {
             balancer = new LoadBalancer(
-                    loaded, identity, listen, proxy, requestLogs, !handedOver.equals(HandoverState.NONE), warmUp);
+                    loaded,
+                    identity,
+                    listen,
+                    proxy,
+                    requestLogs,
+                    labels,
+                    !handedOver.equals(HandoverState.NONE),
+                    warmUp);
         } catch (RuntimeException | Error e) {
             proxy.handover().closeUnused();
             proxy.close();
@@ -451,11 +465,12 @@ public final class LoadBalancer implements RunningRole {
     }
 
     private AdminStatus adminStatus() {
-        return status.adminStatus(control.status(), proxy, context.problems(), this::withPaths);
+        return status.now();
     }
 
-    private String withPaths(String text) {
-        return hosted.local().withPaths(local.withPaths(text));
+    /** Replaces the addresses in a text that mean nothing to people. */
+    private String readable(String text) {
+        return labels.inText(hosted.local().withPaths(local.withPaths(text)));
     }
 
     private LoadBalancerConfig settings() {

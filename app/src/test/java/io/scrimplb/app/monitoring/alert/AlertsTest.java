@@ -129,7 +129,11 @@ class AlertsTest {
     }
 
     private AdminStatus status(String balancer) {
-        List<Problem> own = untroubled.contains(balancer) ? List.of() : problems;
+        List<Problem> own = new ArrayList<>(untroubled.contains(balancer) ? List.of() : problems);
+        if (endpoints.isEmpty() && !overrides.closed(clock.instant()).contains("blog")) {
+            own.add(new Problem(Subject.application("blog"), "start it").called(Problem.DOWN, "blog is down"));
+        }
+        own.replaceAll(problem -> problem.on(balancer));
         ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
         List<ApplicationStatus> all = new ArrayList<>(ofTenants);
         all.add(blog);
@@ -163,7 +167,9 @@ class AlertsTest {
         problems.clear();
         JsonNode ended = JSON.readTree(next().body());
 
-        assertThat(began.path("text").asText()).isEqualTo(kind + " on lb-0 has a problem: fails");
+        assertThat(began.path("text").asText())
+                .isEqualTo(new Problem(kind, "fails").on("lb-0").sentence())
+                .contains("lb-0");
         assertThat(ended.path("state").asText()).isEqualTo("ended");
         assertThat(ended.path("id")).isEqualTo(began.path("id"));
     }
@@ -174,11 +180,11 @@ class AlertsTest {
         problems.add(new Problem("state-dir", "the disk is full"));
         untroubled.add("lb-1");
         start(2, webhook(Format.NTFY, null));
-        assertThat(next().title()).isEqualTo("state-dir on lb-0 has a problem");
+        assertThat(next().title()).isEqualTo("lb-0 cannot save its state");
         untroubled.clear();
-        assertThat(next().title()).isEqualTo("state-dir on lb-1 has a problem");
+        assertThat(next().title()).isEqualTo("lb-1 cannot save its state");
         untroubled.add("lb-0");
-        assertThat(next().title()).isEqualTo("state-dir on lb-0 is well again");
+        assertThat(next().title()).isEqualTo("Solved: lb-0 cannot save its state");
     }
 
     @Test
@@ -186,20 +192,9 @@ class AlertsTest {
         recover();
         problems.add(new Problem(Subject.application("blog"), "is slow", Instant.EPOCH));
         start(3, webhook(Format.NTFY, null));
-        assertThat(next().title()).isEqualTo("application blog has a problem");
+        assertThat(next().title()).isEqualTo("blog needs attention");
         advance(Duration.ofSeconds(5));
         assertThat(requests).isEmpty();
-    }
-
-    @Test
-    void theProblemsOfALostApplicationAreNoSecondIncident() {
-        problems.add(new Problem(Subject.application("blog"), "10.0.0.7:8081 refuses connections", Instant.EPOCH));
-        start(1, webhook(Format.NTFY, null));
-        assertThat(next().title()).isEqualTo("application blog has no endpoint");
-        advance(Duration.ofSeconds(5));
-        problems.clear();
-        recover();
-        assertThat(next().title()).isEqualTo("application blog is well again");
     }
 
     @Test
@@ -208,13 +203,13 @@ class AlertsTest {
         assertThat(workers).isEmpty();
         config = new AlertConfig(Duration.ofSeconds(2), List.of(webhook(Format.NTFY, null)));
         balancers.get(0).reloaded();
-        assertThat(next().title()).isEqualTo("application blog has no endpoint");
+        assertThat(next().title()).isEqualTo("blog is down");
     }
 
     @Test
     void messagesKeepTheirTextAndUnknownKindsAreSkipped() throws IOException {
         String line = """
-    {"kind":"APPLICATION_LOST","subject":"blog","name":"blog","state":"TOLD","seen":true,\
+    {"kind":"APPLICATION_LOST","subject":"blog","object":"application blog","severity":"ERROR","summary":"blog is down","state":"TOLD","seen":true,\
     "since":"2026-05-01T12:00:00Z","over":"1970-01-01T00:00:00Z"}
     """;
         var read = SharedIncident.CODEC.decoder().decode(line.replace("APPLICATION_LOST", "NEWER") + line);
@@ -232,8 +227,7 @@ class AlertsTest {
 
         assertThat(began.path("state").asText()).isEqualTo("began");
         assertThat(began.path("kind").asText()).isEqualTo("application-lost");
-        assertThat(began.path("text").asText())
-                .isEqualTo("application blog has lost its last endpoint, so clients get errors");
+        assertThat(began.path("text").asText()).isEqualTo("blog is down: start it");
         assertThat(ended.path("state").asText()).isEqualTo("ended");
         assertThat(ended.path("id")).isEqualTo(began.path("id"));
         assertThat(ended.path("began")).isEqualTo(began.path("began"));
@@ -258,17 +252,14 @@ class AlertsTest {
     @Test
     void maintenanceEndsAnIncidentUntilItIsOver() throws Exception {
         start(2, webhook(Format.NTFY, null));
-        assertThat(next().title()).isEqualTo("application blog has no endpoint");
+        assertThat(next().title()).isEqualTo("blog is down");
         overrides = SharedConfigReader.read(Map.of("applications", Map.of("blog", "{\"maintenance\": {}}")))
                 .config();
         assertThat(next().title()).isEqualTo("application blog is in maintenance");
         overrides = SharedConfig.EMPTY;
-        assertThat(next().body())
-                .isEqualTo(
-                        "application blog has lost its last endpoint, so clients get errors. Its maintenance is over,"
-                                + " but this is left");
+        assertThat(next().body()).isEqualTo("blog is down: start it");
         recover();
-        assertThat(next().title()).isEqualTo("application blog is well again");
+        assertThat(next().title()).isEqualTo("Solved: blog is down");
     }
 
     @Test
@@ -293,10 +284,10 @@ class AlertsTest {
         Webhook away = new Webhook(URI.create("http://127.0.0.1:1/"), Format.JSON, Optional.empty());
         start(1, away, webhook(Format.NTFY, null));
         Request began = next();
-        assertThat(began.title()).isEqualTo("application blog has no endpoint");
-        assertThat(began.body()).isEqualTo("application blog has lost its last endpoint, so clients get errors");
+        assertThat(began.title()).isEqualTo("blog is down");
+        assertThat(began.body()).isEqualTo("blog is down: start it");
         recover();
-        assertThat(next().title()).isEqualTo("application blog is well again");
+        assertThat(next().title()).isEqualTo("Solved: blog is down");
     }
 
     @ParameterizedTest
@@ -314,7 +305,8 @@ class AlertsTest {
                     0,
                     RolloutStatus.NONE,
                     "*.evil.test"));
-            problems.add(new Problem(Subject.application("a@" + host), "fails", Instant.EPOCH));
+            problems.add(new Problem(Subject.application("a@" + host), "fails", Instant.EPOCH)
+                    .called(lost ? Problem.DOWN : "", ""));
         }
         start(1, webhook(Format.NTFY, null));
         assertThat(Stream.generate(this::next).limit(ProblemIncidents.QUOTA + 1).map(Request::title))
@@ -323,6 +315,6 @@ class AlertsTest {
         Subject own = Subject.application("blog");
         problems.add(new Problem(own, "fails", Instant.EPOCH));
 
-        assertThat(next().title()).isEqualTo(own + " has a problem");
+        assertThat(next().title()).isEqualTo("blog needs attention");
     }
 }

@@ -138,7 +138,7 @@ final class FleetViewTest {
     @Test
     void whatSeveralSayIsShownOnceWithTheEarliestTime() {
         Problem early = new Problem(Subject.application("blog"), "has no domain", LONG_AGO);
-        fleet.get("lb-a").problems.add(new Problem(early.object(), early.message(), Instant.now()));
+        fleet.get("lb-a").problems.add(new Problem(early.subject(), early.message(), Instant.now()));
         fleet.get("lb-b").problems.add(early);
         fleet.get("lb-b").problems.add(new Problem(new Subject("listener", "80"), "is in use", LONG_AGO));
 

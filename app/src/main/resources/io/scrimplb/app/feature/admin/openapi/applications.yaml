@@ -502,9 +502,13 @@ components:
         load-balancers: {$ref: "#/components/schemas/Names"}
     Problem:
       type: object
-      required: [object, message, since]
+      required: [object, severity, summary, message, since]
       properties:
         object: {type: string}
+        severity: {enum: [error, warning]}
+        summary: {type: string}
+        condition: {type: string}
+        endpoint: {type: string}
         message: {type: string}
         since: {$ref: "#/components/schemas/Time"}
         load-balancers: {$ref: "#/components/schemas/Names"}
