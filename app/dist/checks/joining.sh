@@ -116,7 +116,7 @@ check_open_upgrade() {
   has "the upgrade" "stays open" "$(on server apt-get install -y "/home/admin/${deb##*/}" 2>&1)"
   await "the backend to join" on server scrimp healthcheck --admin-address 127.0.0.1:9495
   end_load "an upgrade of an open cluster"
-  has "the status" "cluster is open" "$(on server scrimp status || true)"
+  await "the warning of an open cluster" journal_has server scrimplb "cluster is open"
   same "ports that others can reach" 80 "$(open_ports)"
 
   # As debian.md tells it.

@@ -25,7 +25,7 @@ import java.util.function.Function;
  */
 public final class PortWatch<T> {
     /** Between two looks at a program that listens. */
-    static final Duration PERIOD = Duration.ofSeconds(6);
+    static final Duration PERIOD = Duration.ofSeconds(5);
 
     /** The same for one that does not. */
     static final Duration WHILE_MISSING = Duration.ofSeconds(2);
@@ -104,24 +104,18 @@ public final class PortWatch<T> {
         if (!probing.isDone()) {
             return probing;
         }
-        Map<Integer, List<InetAddress>> listening = null;
+        Map<String, Map<Integer, List<InetAddress>>> tables = new HashMap<>();
         List<Map.Entry<T, Target>> open = new ArrayList<>();
         for (T program : wanted) {
             Target target = targets.computeIfAbsent(program, key -> new Target(addresses.apply(key), nowNanos));
             if (target.done || nowNanos - target.dueNanos < 0) {
                 continue;
             }
-            if (!target.local.isEmpty()) {
-                listening = listening == null ? listening() : listening;
-                List<InetAddress> hosts =
-                        listening.getOrDefault(target.local.get(0).getPort(), List.of());
-                if (hosts.stream().anyMatch(host -> covers(host, target))) {
-                    found(program, target, ConnectProbe.Result.OPEN, nowNanos);
-                    continue;
-                }
-                target.instead = hosts.stream().findFirst();
+            if (isInTables(target, tables)) {
+                found(program, target, ConnectProbe.Result.OPEN, nowNanos);
+            } else {
+                open.add(Map.entry(program, target));
             }
-            open.add(Map.entry(program, target));
         }
         if (!open.isEmpty()) {
             open.sort(Comparator.comparingLong(one -> one.getValue().dueNanos - nowNanos));
@@ -131,9 +125,27 @@ public final class PortWatch<T> {
         return probing;
     }
 
-    private static Map<Integer, List<InetAddress>> listening() {
+    /** @param tables those that this look has read. The second is read only if the first lacks a program */
+    private static boolean isInTables(Target target, Map<String, Map<Integer, List<InetAddress>>> tables) {
+        if (target.local.isEmpty()) {
+            return false;
+        }
+        target.instead = Optional.empty();
+        for (String table : List.of("tcp", "tcp6")) {
+            for (InetAddress host : tables.computeIfAbsent(table, PortWatch::listening)
+                    .getOrDefault(target.local.get(0).getPort(), List.of())) {
+                if (covers(host, target)) {
+                    return true;
+                }
+                target.instead = Optional.of(host);
+            }
+        }
+        return false;
+    }
+
+    private static Map<Integer, List<InetAddress>> listening(String table) {
         Map<Integer, List<InetAddress>> byPort = new HashMap<>();
-        for (SocketTable.Entry socket : SocketTable.listeners()) {
+        for (SocketTable.Entry socket : SocketTable.listeners(List.of(table))) {
             byPort.computeIfAbsent(socket.local().getPort(), port -> new ArrayList<>())
                     .add(socket.local().getAddress());
         }

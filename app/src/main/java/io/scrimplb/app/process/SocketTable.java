@@ -51,15 +51,15 @@ public final class SocketTable {
 
     /** The TCP sockets that listen on a port. Empty if the tables cannot be read. */
     public static List<Entry> listeners(int port) {
-        return listeners().stream()
+        return listeners(List.of("tcp", "tcp6")).stream()
                 .filter(entry -> entry.local().getPort() == port)
                 .toList();
     }
 
-    /** All TCP sockets that listen. Empty if the tables cannot be read. */
-    static List<Entry> listeners() {
+    /** The sockets that listen in these tables, of {@code tcp} and {@code tcp6}. Each takes up to a millisecond. Empty if one cannot be read. */
+    static List<Entry> listeners(List<String> tables) {
         List<Entry> found = new ArrayList<>();
-        for (String table : List.of("tcp", "tcp6")) {
+        for (String table : tables) {
             try {
                 // The listeners come first. After them, the table has a line for every connection of the host.
                 found.addAll(read(table, columns -> columns[STATE].equals(LISTENING)));

@@ -3,7 +3,6 @@ package io.scrimplb.app.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.membership.trust.ClusterSecret;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.api.LocalApplicationResources;
 import io.scrimplb.app.config.ConfigException;
@@ -18,6 +17,7 @@ import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -164,10 +164,10 @@ class ApplicationCommandsTest {
 
     @Test
     void theCommandConsolePrintsALinkToTheAdminAddressAndTheTunnelForIt() throws Exception {
-assertThat(scrimp("console")).contains("logs nobody in").doesNotContain("#");
-balancer.close();
-configure("cluster-secret: " + ClusterSecret.generate().reveal());
-startBalancer();
+        assertThat(scrimp("console")).contains("logs nobody in").doesNotContain("#");
+        balancer.close();
+        configure("cluster-secret: " + ClusterSecret.generate().reveal());
+        startBalancer();
 
         int admin = balancer.adminAddress().orElseThrow().getPort();
         assertThat(scrimp("console", "--role", "viewer"))

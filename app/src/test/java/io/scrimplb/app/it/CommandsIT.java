@@ -71,9 +71,9 @@ class CommandsIT {
                 .start();
         two.awaitLog("application shop: routed");
         Waiting.until(
-                "the first load balancer knows both",
+                "the first load balancer knows that one is down",
                 () -> fabric.output("one", "curl", "-s", "http://127.0.0.1:9494/api/v1/status")
-                        .contains("shop.test"));
+                        .contains("web:8082 accepts no connections, because nothing listens there"));
 
         Scrimp doctor = launch("one", "doctor").run();
 
@@ -83,8 +83,9 @@ class CommandsIT {
                         port -> assertThat(port)
                                 .contains("cannot reach port 443 of this machine", "Allow TCP to this port"),
                         application -> assertThat(application)
-                                .contains("shop", fabric.address(11) + ":8082", "start")
+                                .contains("shop is down", "web:8082", "start")
                                 .doesNotContain("blog"),
+                        open -> assertThat(open).contains("Anybody can join the cluster", "cluster-secret"),
                         certificate -> assertThat(certificate)
                                 .contains("no certificate covers blog.test, shop.test", "add one to certificates"));
 
@@ -95,7 +96,8 @@ class CommandsIT {
         assertThat(drain.stdout())
                 .contains("draining: web (saved on 2 of 2)", "- blog has no endpoint left, so its clients get 503")
                 .endsWith("drained: web");
-        assertThat(launch("two", "status").run().stdout().get(0)).matches("(blog|shop) is down: .* out of service, .*");
+        assertThat(launch("two", "status").run().stdout())
+                .anyMatch(line -> line.startsWith("- error: blog is down: web:8081 was taken out of service"));
     }
 
     private static String[] terminal(String command) {

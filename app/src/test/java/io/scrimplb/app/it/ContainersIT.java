@@ -152,6 +152,9 @@ class ContainersIT {
         engine.run(container("admin-next", "127.0.0.4", port, admin));
         assertThat(waiting.get()).endsWith("127.0.0.4 close");
 
+        Waiting.until(
+                "the load balancer knows of the label",
+                () -> balancer.admin().status().path("problems").toString().contains("scrimp.domians"));
         Scrimp status = rig.scrimp("status")
                 .environment("STATE_DIRECTORY", state().toString())
                 .run();

@@ -131,7 +131,7 @@ final class ApplicationProblems {
 
     private static String withoutEndpoint(String machine, Set<String> present) {
         if (machine.isEmpty()) {
-            return "nobody offers an endpoint for it: start its container or its backend, or announce it again";
+            return "nobody offers an endpoint for it: unless another problem says why, start its container or its backend, or announce it again";
         }
         return present.contains(machine)
                 ? machine + " offers no endpoint for it: start its container, unless another problem of " + machine

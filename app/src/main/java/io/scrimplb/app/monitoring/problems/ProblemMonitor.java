@@ -141,10 +141,21 @@ public final class ProblemMonitor {
         all.addAll(quota.problems());
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
         String machine = self.map(MemberStatus::host).orElse("this load balancer");
-        all.replaceAll(problem -> problem.on(machine).saying(readable.apply(problem.message())));
+        Map<String, String> names = all.isEmpty()
+                ? Map.of()
+                : state.members().stream()
+                        .collect(Collectors.toMap(MemberStatus::handle, ReportedProblems::name, (one, same) -> one));
+        all.replaceAll(problem -> problem.on(machine).saying(withNames(readable.apply(problem.message()), names)));
         problems.set(all);
         List<Problem> sorted = problems.get().stream().sorted(Problem.ORDER).toList();
         return new Result(judged, sorted);
+    }
+
+    /** The registry begins a message with the handle of a member, which is another one after each restart. */
+    private static String withNames(String message, Map<String, String> names) {
+        int blank = Math.max(0, message.indexOf(' '));
+        String name = names.get(message.substring(0, blank));
+        return name == null ? message : name + message.substring(blank);
     }
 
     private Optional<String> watch(EndpointStatus endpoint, Set<String> watched, Set<String> tried) {

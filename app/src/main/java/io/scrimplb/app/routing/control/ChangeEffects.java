@@ -15,6 +15,7 @@ import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
@@ -197,8 +198,8 @@ public final class ChangeEffects {
         new TreeSet<>(decision.endpoints().keySet())
                 .stream()
                         .filter(address -> !present.contains(address))
-                        .forEach(address -> doubts.add(
-                                name + " has no endpoint " + address + " now; this applies when it appears"));
+                        .forEach(address -> doubts.add(name + " has no endpoint " + EndpointLabels.ofUnknown(address)
+                                + " now; this applies when it appears"));
     }
 
     private void checkMember(String name, AdminState state) {

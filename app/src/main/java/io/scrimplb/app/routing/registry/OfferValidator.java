@@ -291,8 +291,9 @@ final class OfferValidator {
         } else if (port < 0 || port > 65_535) {
             refusals.add(source + " asks for port " + port + ", which does not exist");
         } else if (!request.permitted() && !policy.allowsPort(port)) {
-            refusals.add(source + asks(request, asked, port)
-                    + ", which is not in allowed-listen-ports of this load balancer; it is not opened");
+            refusals.add(
+                    source + asks(request, asked, port)
+                            + ", which is not in allowed-listen-ports of this load balancer; it is not opened: add it there and run 'scrimp reload', or choose another listen-port");
         } else if (!request.rights().allowsPort(port)) {
             refusals.add(source + asks(request, asked, port) + ", which its join token does not allow ("
                     + listed(request.rights().ports().stream()

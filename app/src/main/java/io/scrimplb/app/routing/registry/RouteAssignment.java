@@ -292,7 +292,8 @@ final class RouteAssignment {
                         host,
                         claim,
                         List.of(path),
-                        "application " + holder + " claimed it first" + howToJoin(claim, holder, ""));
+                        "application " + holder + " claimed it first"
+                                + howToJoin(claim, holder, ": give one of them another domain, path or port"));
             }
         }
         return free.size() == claim.paths().size() ? claim.paths() : free;

@@ -93,10 +93,14 @@ public final class RouteChanges {
                 && isSame(old.get().application(), next.get().application())) {
             if (!old.get().url().equals(next.get().url())) {
                 add(gains, called(next.get()) + " is served at ", next.get().url(), "");
-if (old.get().port() == next.get().port()) {
-// The port speaks another protocol, and nothing redirects.
-add(losses, called(old.get()) + " is no longer served at ", old.get().url(), "");
-}
+                if (old.get().port() == next.get().port()) {
+                    // The port speaks another protocol, and nothing redirects.
+                    add(
+                            losses,
+                            called(old.get()) + " is no longer served at ",
+                            old.get().url(),
+                            "");
+                }
             }
         } else if (old.filter(target -> isLive(before.get(target.application())))
                 .isPresent()) {

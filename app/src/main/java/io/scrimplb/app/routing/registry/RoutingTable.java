@@ -226,7 +226,7 @@ final class RoutingTable {
                         new Subject("backend", name),
                         unreachable
                                 ? "left the cluster without saying goodbye, and its applications cannot be reached: check"
-                                        + " whether that host runs"
+                                        + " whether that host runs, and start Scrimp there"
                                 : "left the cluster without saying goodbye; its applications are served as long as they"
                                         + " answer: start its backend process again",
                         null,

@@ -312,14 +312,6 @@ final class SpecDerivation {
             }
         }
         endpoints.sort(ENDPOINT_ORDER);
-        if (maintenance.isEmpty()
-                && !endpoints.isEmpty()
-                && endpoints.stream().noneMatch(endpoint -> endpoint.state() == AdminState.ENABLED)) {
-            findings.add(new ProblemFinder.Finding(
-                    Subject.application(application.name()),
-                    "operators took all its endpoints out of service, so its clients get 503: enable one in the shared"
-                            + " configuration"));
-        }
 
         ConnectionTerms terms = decisive.map(offer -> terms(application, offer, hosts, findings))
                 .orElse(ConnectionTerms.DEFAULT);

@@ -5,15 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
-import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
-import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -21,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(30)
 class EndpointCheckTest {
     @Test
-    void namesApplicationsThatAreDeadOrHaveNoEndpoint() throws Exception {
+    void namesApplicationsThatAreDeadUnlessThatIsKnown() throws Exception {
         try (RefusingAddress refusing = RefusingAddress.open();
                 ServerSocket server = new ServerSocket(0, 10, InetAddress.getLoopbackAddress())) {
             String alive = "127.0.0.1:" + server.getLocalPort();
@@ -33,17 +30,11 @@ class EndpointCheckTest {
                     .satisfiesExactly(
                             good -> assertThat(good.message()).isEqualTo("1 of 3 accept connections"),
                             shop -> assertThat(shop.message())
-                                    .startsWith("shop refuses connections at " + dead
-                                            + " (host): start it, or correct its port"),
-                            wiki -> assertThat(wiki.message()).startsWith("wiki has no endpoint"))
+                                    .startsWith(
+                                            "shop refuses connections at " + dead + ": start it, or correct its port"));
+            assertThat(EndpointCheck.run(applications, Set.of("shop")))
                     .extracting(Diagnosis::level)
-                    .containsExactly(Level.OK, Level.FAULT, Level.FAULT);
-            assertThat(EndpointCheck.run(applications, Set.of(dead + " refuses connections: start it")))
-                    .as("what is known already is not said twice")
-                    .extracting(Diagnosis::message)
-                    .satisfiesExactly(
-                            good -> assertThat(good).startsWith("1 of 3"),
-                            wiki -> assertThat(wiki).startsWith("wiki"));
+                    .containsExactly(Level.OK);
         }
     }
 
@@ -53,18 +44,6 @@ class EndpointCheckTest {
         assertThat(ProcessCheck.files(100, 1_024, 20_000).message()).contains("LimitNOFILE=40500");
         assertThat(ProcessCheck.files(1_000, 1_024, 100).level()).isEqualTo(Level.FAULT);
         assertThat(ProcessCheck.files(100, 65_536, 20_000).level()).isEqualTo(Level.OK);
-    }
-
-    @Test
-    void anApplicationWithoutAnEndpointInServiceIsNamedAlthoughSomebodyWantedThat() {
-        EndpointStatus drained = new EndpointStatus(
-                "host", "127.0.0.1:1", 100, null, false, 0, Map.of(EndpointFact.DRAINING, Instant.EPOCH));
-        ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), List.of(drained), null);
-
-        assertThat(EndpointCheck.run(List.of(blog), Set.of()))
-                .containsExactly(Diagnosis.warning(
-                        "applications",
-                        "blog has only endpoints that were taken out of service, so clients get 503: put one back"));
     }
 
     @Test

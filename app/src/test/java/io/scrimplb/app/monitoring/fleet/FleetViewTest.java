@@ -137,10 +137,12 @@ final class FleetViewTest {
 
     @Test
     void whatSeveralSayIsShownOnceWithTheEarliestTime() {
-        Problem early = new Problem(Subject.application("blog"), "has no domain", LONG_AGO);
-        fleet.get("lb-a").problems.add(new Problem(early.subject(), early.message(), Instant.now()));
+        Problem early = new Problem(Subject.application("blog"), "has no domain", LONG_AGO).on("lb-b");
+        fleet.get("lb-a").problems.add(new Problem(early.subject(), early.message(), Instant.now()).on("lb-a"));
         fleet.get("lb-b").problems.add(early);
-        fleet.get("lb-b").problems.add(new Problem(new Subject("listener", "80"), "is in use", LONG_AGO));
+        fleet.get("lb-b")
+                .problems
+                .add(new Problem(new Subject("listener", "80"), "is in use", LONG_AGO.plusSeconds(1)));
 
         JsonNode problems = read("lb-a", FleetPart.PROBLEMS, "").path("problems");
 

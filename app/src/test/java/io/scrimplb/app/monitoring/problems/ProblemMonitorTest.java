@@ -181,4 +181,25 @@ final class ProblemMonitorTest {
                 .first()
                 .isEqualTo("A container on web1 is not served: is broken");
     }
+
+    @Test
+    void theListOfFiveThousandApplicationsIsBounded() {
+        join("a", Claims.UNLIMITED, "192.168.1.10");
+        IntStream.rangeClosed(1, 5_000).forEach(port -> offer("app" + port, "a", port, Map.of()));
+        for (int i = 0; i < 20; i++) {
+            assertThat(sentences()).isEmpty();
+        }
+        long start = System.nanoTime();
+        judge();
+        System.out.println("FIGURE judging 5,000 applications: " + (System.nanoTime() - start) / 1_000 + " µs");
+
+        applications.forEach(
+                one -> causes.put(one.name() + ' ' + one.endpoints().get(0).address(), "is dead"));
+
+        assertThat(sentences())
+                .hasSize(ProblemMonitor.MAX_PROBLEMS + 1)
+                .last()
+                .asString()
+                .contains("4000 more");
+    }
 }

@@ -60,7 +60,7 @@ final class RegistryDecisionsTest {
         cluster.nextRun("web1", http("blog", "blog.test"));
 
         assertThat(states()).containsExactly(AdminState.DISABLED);
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("took all its endpoints out of service"));
+
         assertThat(cluster.registry.status().members())
                 .extracting(MemberStatus::host)
                 .contains("web1");

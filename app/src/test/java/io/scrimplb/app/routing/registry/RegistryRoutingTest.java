@@ -111,7 +111,7 @@ class RegistryRoutingTest {
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / legacy");
         assertThat(cluster.problems())
                 .containsExactly(
-                        "application blog: claims :8080 a.example.com/, but application legacy claimed it first");
+                        "application blog: claims :8080 a.example.com/, but application legacy claimed it first: give one of them another domain, path or port");
     }
 
     @Test
@@ -171,7 +171,8 @@ class RegistryRoutingTest {
                 .backend("web2", http("two", "a.example.com", "b.example.com"));
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / one", "8080 b.example.com / two");
         assertThat(cluster.problems())
-                .containsExactly("application two: claims :8080 a.example.com/, but application one claimed it first");
+                .containsExactly(
+                        "application two: claims :8080 a.example.com/, but application one claimed it first: give one of them another domain, path or port");
 
         cluster.die("web1");
         assertThat(cluster.routes()).containsExactly("8080 a.example.com / two", "8080 b.example.com / two");
@@ -208,7 +209,7 @@ class RegistryRoutingTest {
                 .containsExactlyInAnyOrder(
                         "application db: claims :8081 tcp, but port 8081 is an HTTP port in use by application site",
                         "application late: claims :8082 */, but port 8082 is forwarded as tcp for application cache",
-                        "application cache2: claims :8082 tcp, but application cache claimed it first");
+                        "application cache2: claims :8082 tcp, but application cache claimed it first: give one of them another domain, path or port");
 
         cluster.die("web");
         assertThat(cluster.listeners()).contains("8081 Tcp");

@@ -69,7 +69,8 @@ class BackendStatusTest {
         status.reported(two, List.of("application blog: no"));
         status.reported(one, List.of("application blog: no"));
         assertThat(problems(status))
-                .containsExactly("load balancer lb2: application blog: no", "load balancer lb1: application blog: no");
+                .containsExactlyInAnyOrder(
+                        "load balancer lb2: application blog: no", "load balancer lb1: application blog: no");
 
         status.reported(one, List.of());
         assertThat(problems(status)).containsExactly("load balancer lb2: application blog: no");

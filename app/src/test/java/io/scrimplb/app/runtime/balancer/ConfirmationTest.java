@@ -4,10 +4,10 @@ import static io.scrimplb.app.runtime.balancer.InProcessBalancer.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.scrimplb.testing.RefusingAddress;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.runtime.balancer.InProcessBalancer.Response;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -130,19 +130,25 @@ final class ConfirmationTest {
     }
 
     @Test
-void portsThatChangeHandsOrTheirProtocolAreNamed() throws Exception {
-int other = RefusingAddress.portForLater();
-String at = "{'listen-port': " + other + ", 'addresses': '127.0.0.1:" + port + "', ";
-Path file = directory.resolve("lb.yaml");
-Files.writeString(file, Files.readString(file).replace("static-backends:", "allowed-listen-ports: [" + other + "], static-backends:"));
-lb.admin("POST /api/v1/reload", "");
-lb.admin("POST /api/v1/local-applications", "{'application': 'side=" + port + ",side.test@" + other + "'}").json();
+    void portsThatChangeHandsOrTheirProtocolAreNamed() throws Exception {
+        int other = RefusingAddress.portForLater();
+        String at = "{'listen-port': " + other + ", 'addresses': '127.0.0.1:" + port + "', ";
+        Path file = directory.resolve("lb.yaml");
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace("static-backends:", "allowed-listen-ports: [" + other + "], static-backends:"));
+        lb.admin("POST /api/v1/reload", "");
+        lb.admin("POST /api/v1/local-applications", "{'application': 'side=" + port + ",side.test@" + other + "'}")
+                .json();
 
-assertThat(takesAway("PUT" + CONFIG + "static-backends/db", at + "'protocol': 'tcp'}")).containsExactly("side loses http://side.test:" + other + "/ to db", "!");
-assertThat(takesAway("PUT" + CONFIG + "defaults/acme", "{'email': 'me@example.com', 'agree-to-terms': true}")).containsExactly("side is no longer served at http://side.test:" + other + "/");
-}
+        assertThat(takesAway("PUT" + CONFIG + "static-backends/db", at + "'protocol': 'tcp'}"))
+                .containsExactly("side loses http://side.test:" + other + "/ to db", "!");
+        assertThat(takesAway("PUT" + CONFIG + "defaults/acme", "{'email': 'me@example.com', 'agree-to-terms': true}"))
+                .containsExactly("side is no longer served at http://side.test:" + other + "/");
+    }
 
-@Test
+    @Test
     void anAnnouncementAsksOnceAndItsRenewalsDoNot() throws Exception {
         String put = "PUT /api/v1/announcements/shop";
         String shop = "{'application-port': " + port + ", 'domains': ['shop.w.test']}";

@@ -131,9 +131,9 @@ final class ConsoleLoginTest {
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 
         for (int i = 0; i < 11; i++) {
-ask("GET /metrics", "", bearer("scrimp-api-a.b"));
-}
-String owner = bearer(token(redeem(lb, ticket)));
+            ask("GET /metrics", "", bearer("scrimp-api-a.b"));
+        }
+        String owner = bearer(token(redeem(lb, ticket)));
         assertThat(ask("GET /metrics", "", owner).body()).contains("scrimp_routes");
         assertThat(ask("GET /api/v1/openapi.json", "").json().path("paths").has("/login"))
                 .isTrue();
@@ -244,19 +244,21 @@ String owner = bearer(token(redeem(lb, ticket)));
     }
 
     @Test
-void noUserFillsTheListOfCredentialsAndTheLimitOfOneLeavesTheOthersAlone() throws Exception {
-lb.start("console: {viewers: {users: {anna: " + HASH + ", bob: " + HASH + "}}}");
-String login = "{'user': '%s', 'password': 'secret'}";
-for (int i = 0; i < 100; i++) {
-lb.admin("POST" + SESSION, login.formatted("bob"), "").json();
-}
+    void noUserFillsTheListOfCredentialsAndTheLimitOfOneLeavesTheOthersAlone() throws Exception {
+        lb.start("console: {viewers: {users: {anna: " + HASH + ", bob: " + HASH + "}}}");
+        String login = "{'user': '%s', 'password': 'secret'}";
+        for (int i = 0; i < 100; i++) {
+            lb.admin("POST" + SESSION, login.formatted("bob"), "").json();
+        }
 
-assertThat(lb.admin("POST" + SESSION, login.formatted("bob"), "").body()).contains("too many logins");
-assertThat(lb.admin("POST" + SESSION, login.formatted("anna"), "").status()).isEqualTo(200);
-assertThat(ticket("operator")).isNotEmpty();
-}
+        assertThat(lb.admin("POST" + SESSION, login.formatted("bob"), "").body())
+                .contains("too many logins");
+        assertThat(lb.admin("POST" + SESSION, login.formatted("anna"), "").status())
+                .isEqualTo(200);
+        assertThat(ticket("operator")).isNotEmpty();
+    }
 
-@Test
+    @Test
     void forwardAuthSaysWhoTheUserIsAndNoClientCan() throws Exception {
         LocalHttp service = new LocalHttp(exchange -> {
             String[] cookie = String.valueOf(exchange.getRequestHeaders().getFirst("Cookie"))

@@ -2,13 +2,13 @@ package io.scrimplb.app.store.credentials;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.store.credentials.CredentialTable.Change;
+import io.scrimplb.app.store.credentials.IssuedCredential.Kind;
 import io.scrimplb.membership.Claims;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import io.scrimplb.app.store.credentials.CredentialTable.Change;
-import io.scrimplb.app.store.credentials.IssuedCredential.Kind;
 
 /** What load balancers make of the sessions that they have begun and ended apart from each other. */
 final class CredentialTableTest {
@@ -19,7 +19,16 @@ final class CredentialTableTest {
     private final CredentialTable other = new CredentialTable();
 
     private static IssuedCredential session(String digit, Instant created) {
-        return new IssuedCredential(digit.repeat(32), Kind.SESSION, "anna", "operator", Claims.UNLIMITED, "0".repeat(16), "f".repeat(32), created, Optional.of(END));
+        return new IssuedCredential(
+                digit.repeat(32),
+                Kind.SESSION,
+                "anna",
+                "operator",
+                Claims.UNLIMITED,
+                "0".repeat(16),
+                "f".repeat(32),
+                created,
+                Optional.of(END));
     }
 
     private void meet(Instant now) {
