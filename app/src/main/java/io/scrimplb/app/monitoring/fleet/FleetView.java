@@ -77,7 +77,7 @@ public final class FleetView implements Feature {
             case LISTENERS -> local.listeners();
             case CERTIFICATES -> local.certificates();
             case SEEDS -> local.seeds();
-            case PROBLEMS -> local.problems();
+            case PROBLEMS -> ProblemJson.write(local.recentStatus().problems());
             case EVENTS -> events.since(argument);
             case REQUESTS -> local.requests(argument);
             case LOG -> local.log(LogQuery.parse(argument));
@@ -175,6 +175,14 @@ public final class FleetView implements Feature {
             case HISTORY -> HistoryMerge.merge(HistoryQuery.parse(argument), byName, list.addObject());
             case OVERVIEW -> UsageReports.mergeOverview(OverviewQuery.parse(argument), byName, list);
             case USAGE -> usage.mergeDays(byName, list);
+            case PROBLEMS ->
+                ProblemJson.merge(
+                        byName,
+                        exchange.others().stream()
+                                .filter(other -> responses.unanswered().contains(other.id()))
+                                .map(Member::name)
+                                .toList(),
+                        list);
             default -> union(byName, list);
         }
         return merged;

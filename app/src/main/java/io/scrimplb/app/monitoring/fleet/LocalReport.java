@@ -9,7 +9,6 @@ import io.scrimplb.app.feature.metrics.ProcessMetrics;
 import io.scrimplb.app.monitoring.accesslog.LogQuery;
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
-import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -66,6 +65,7 @@ public final class LocalReport {
 
     private volatile @Nullable Taken last;
     private final Supplier<AdminStatus> status;
+
     private final TrafficCounters traffic;
     private final Supplier<Map<String, String>> reasons;
     private final Supplier<Optional<SeedStatus>> seeds;
@@ -82,6 +82,7 @@ public final class LocalReport {
             Supplier<Optional<SeedStatus>> seeds,
             RequestSampler sampler) {
         this.status = status;
+
         this.traffic = traffic;
         this.reasons = reasons;
         this.seeds = seeds;
@@ -344,17 +345,6 @@ public final class LocalReport {
         if (text != null) {
             entry.put(field, text);
         }
-    }
-
-    ArrayNode problems() {
-        ArrayNode entries = JSON.arrayNode();
-        for (Problem problem : status.get().problems()) {
-            entries.addObject()
-                    .put("object", problem.object())
-                    .put("message", problem.message())
-                    .put("since", problem.since().toString());
-        }
-        return entries;
     }
 
     /**

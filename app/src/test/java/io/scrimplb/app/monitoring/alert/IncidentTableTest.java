@@ -2,6 +2,7 @@ package io.scrimplb.app.monitoring.alert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.process.Problem;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,8 +17,13 @@ import org.junit.jupiter.api.Test;
 class IncidentTableTest {
     private static final Duration AFTER = Duration.ofSeconds(60);
     private static final int LOOK_SECONDS = 5;
-    private static final Finding LOST =
-            new Finding(IncidentKind.APPLICATION_LOST, "blog", "blog", "has lost its last endpoint");
+    private static final Finding LOST = new Finding(
+            IncidentKind.APPLICATION_LOST,
+            "blog",
+            "application blog",
+            Problem.Severity.ERROR,
+            "blog is down",
+            "start it");
 
     private final class Balancer {
         final String id;

@@ -54,6 +54,11 @@ final class StatusChangesTest {
             return this;
         }
 
+        Look down(String message) {
+            problems.add(new Problem(Subject.application("blog"), message).called(Problem.DOWN, "blog is down"));
+            return this;
+        }
+
         AdminStatus status() {
             return new AdminStatus(
                     "1", "lb", Duration.ZERO, true, 1, members, applications, List.of(), List.of(), problems);
@@ -89,7 +94,7 @@ final class StatusChangesTest {
         Look well = new Look().blog(Map.of("web-1", "1.0"));
         Look ill = new Look()
                 .blog(Map.of("web-1", "1.0"), EndpointFact.EJECTED)
-                .problem(Subject.application("blog"), ADDRESS + " refuses connections: start the application there");
+                .down(ADDRESS + " refuses connections: start the application there");
 
         assertThat(changes(well, ill))
                 .containsExactly(

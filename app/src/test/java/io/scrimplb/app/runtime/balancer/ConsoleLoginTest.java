@@ -130,6 +130,9 @@ final class ConsoleLoginTest {
         assertThat(lb.plain(HOST, "GET /").headers("Location"))
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 
+        for (int i = 0; i < 11; i++) {
+            ask("GET /metrics", "", bearer("scrimp-api-a.b"));
+        }
         String owner = bearer(token(redeem(lb, ticket)));
         assertThat(ask("GET /metrics", "", owner).body()).contains("scrimp_routes");
         assertThat(ask("GET /api/v1/openapi.json", "").json().path("paths").has("/login"))
@@ -238,6 +241,21 @@ final class ConsoleLoginTest {
         assertThat(who(bob)).isEqualTo("nobody");
         assertThat(lb.admin("GET /api/v1/tokens", "").json().path("tokens")).isEmpty();
         assertThat(who(token(logIn("admin", "new")))).isEqualTo("admin operator true");
+    }
+
+    @Test
+    void noUserFillsTheListOfCredentialsAndTheLimitOfOneLeavesTheOthersAlone() throws Exception {
+        lb.start("console: {viewers: {users: {anna: " + HASH + ", bob: " + HASH + "}}}");
+        String login = "{'user': '%s', 'password': 'secret'}";
+        for (int i = 0; i < 100; i++) {
+            lb.admin("POST" + SESSION, login.formatted("bob"), "").json();
+        }
+
+        assertThat(lb.admin("POST" + SESSION, login.formatted("bob"), "").body())
+                .contains("too many logins");
+        assertThat(lb.admin("POST" + SESSION, login.formatted("anna"), "").status())
+                .isEqualTo(200);
+        assertThat(ticket("operator")).isNotEmpty();
     }
 
     @Test

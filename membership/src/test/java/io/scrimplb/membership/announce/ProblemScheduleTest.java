@@ -1,0 +1,60 @@
+package io.scrimplb.membership.announce;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.membership.MemberProblems;
+import io.scrimplb.membership.wire.DecodedMessage;
+import io.scrimplb.membership.wire.WireCodec;
+import io.scrimplb.membership.wire.WireLimits;
+import io.scrimplb.membership.wire.WireMessage;
+import java.nio.charset.StandardCharsets;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+final class ProblemScheduleTest {
+    private final ProblemSchedule schedule = new ProblemSchedule();
+    private final MemberProblems one = new MemberProblems(
+            List.of(new MemberProblems.Entry("docker", "", "", true, "is broken")), Map.of(41_234, "/srv/www"));
+
+    private long sentInAnHour(long from) {
+        return LongStream.range(0, 3_600)
+                .filter(second -> schedule.due(from + 1_000 * second).isPresent())
+                .count();
+    }
+
+    @Test
+    void onlyAChangeIsSentAndRepeatedAFewTimes() {
+        schedule.set(MemberProblems.NONE, 0);
+        schedule.again(0);
+        assertThat(sentInAnHour(0)).isZero();
+
+        schedule.set(one, 4_000_000);
+        assertThat(sentInAnHour(4_000_000)).isEqualTo(4);
+        schedule.set(one, 8_000_000);
+        assertThat(sentInAnHour(8_000_000)).isZero();
+    }
+
+    @Test
+    void theLargestReportFitsIntoTheMessageOfATokenAndALongerListIsRefused() {
+        WireCodec codec = new WireCodec();
+        String text = "字".repeat(5_000);
+        var message = new WireMessage.OwnProblems(new MemberProblems(
+                Collections.nCopies(
+                        100, new MemberProblems.Entry("application", "a".repeat(64), "b".repeat(64), true, text)),
+                IntStream.range(0, 100).boxed().collect(Collectors.toMap(port -> port, port -> "c".repeat(5_000)))));
+        byte[] bytes = codec.encode(message);
+        byte[] tooMany = ("{\"v\":1,\"type\":\"problems\",\"targets\":[],\"problems\":[{}"
+                        + ",{}".repeat(MemberProblems.MAX_PROBLEMS) + "]}")
+                .getBytes(StandardCharsets.UTF_8);
+
+        assertThat(bytes).hasSizeLessThan(WireLimits.TOKEN_MESSAGE_BYTES);
+        assertThat(((DecodedMessage.Understood) codec.decode(bytes, 0, bytes.length)).message())
+                .isEqualTo(message);
+        assertThat(codec.decode(tooMany, 0, tooMany.length)).isInstanceOf(DecodedMessage.Malformed.class);
+    }
+}
