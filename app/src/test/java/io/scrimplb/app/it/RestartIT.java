@@ -85,7 +85,7 @@ class RestartIT {
         balancer.process().awaitLog("of web: connection refused");
         Waiting.until(
                 "it is a problem",
-                () -> problems(balancer).contains("127.0.0.1:" + application.port() + " accepts no connections"));
+                () -> problems(balancer).contains(":" + application.port() + " accepts no connections"));
 
         rig.closing(TestEndpoint.at(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), application.port()),

@@ -2,8 +2,6 @@ package io.scrimplb.app.routing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.app.process.Problem;
-import io.scrimplb.app.process.Subject;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.UnhealthyEndpoint;
 import io.scrimplb.proxy.health.EjectionReason;
@@ -15,41 +13,24 @@ import org.junit.jupiter.api.Test;
 final class EndpointProblemsTest {
     private static final Instant SINCE = Instant.parse("2026-12-01T10:00:00Z");
 
-    private static UnhealthyEndpoint unhealthy(boolean used) {
-        return new UnhealthyEndpoint("blog", "10.0.0.5:80", "GET / answered 500", SINCE, used);
+    private static String cause(String address, UnhealthyEndpoint... unhealthy) {
+        FailingEndpoint ejected = new FailingEndpoint("blog", address, EjectionReason.UNREACHABLE, SINCE);
+        return EndpointProblems.causes(Map.of(), List.of(ejected), List.of(unhealthy))
+                .get("blog " + address);
     }
 
     @Test
-    void endpointThatFailsItsCheckIsAProblemWithItsReasonAndBeginning() {
-        assertThat(EndpointProblems.of(Map.of(), List.of(), List.of(unhealthy(false))))
-                .containsExactly(new Problem(
-                        Subject.application("blog"), "10.0.0.5:80 fails its health check: GET / answered 500", SINCE));
-    }
-
-    @Test
-    void problemSaysWhenUnhealthyEndpointsAreUsedAnyway() {
-        assertThat(EndpointProblems.of(Map.of(), List.of(), List.of(unhealthy(true))))
-                .singleElement()
-                .extracting(Problem::message)
-                .asString()
+    void aHealthCheckSaysMoreThanAnEjection() {
+        assertThat(cause(
+                        "10.0.0.5:80", new UnhealthyEndpoint("blog", "10.0.0.5:80", "GET / answered 500", SINCE, true)))
+                .startsWith("fails its health check: GET / answered 500")
                 .contains("so they are used anyway");
     }
 
     @Test
-    void theUrlOfALoginIsNoApplication() {
-        FailingEndpoint ejected = new FailingEndpoint("login:sso", "10.0.0.5:443", EjectionReason.HANDSHAKE, SINCE);
-
-        assertThat(EndpointProblems.of(Map.of(), List.of(ejected), List.of())).isEmpty();
-    }
-
-    @Test
-    void endpointThatIsAlsoEjectedIsOneProblem() {
-        FailingEndpoint ejected = new FailingEndpoint("blog", "10.0.0.5:80", EjectionReason.UNREACHABLE, SINCE);
-
-        assertThat(EndpointProblems.of(Map.of(), List.of(ejected), List.of(unhealthy(false))))
-                .singleElement()
-                .extracting(Problem::message)
-                .asString()
-                .contains("fails its health check");
+    void onlyAnApplicationOnAnotherMachineIsToldWhereToListen() {
+        assertThat(cause("127.0.0.1:80")).endsWith("start the application, or correct its port");
+        assertThat(cause("[100:0:0:0:1:2:3:4]:80")).endsWith("start the application, or correct its port");
+        assertThat(cause("192.0.2.5:80")).contains("let it listen on 192.0.2.5");
     }
 }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Samples the traffic for the {@link TrafficHistory}, and polls the status about every second to write its changes to the {@link EventLog}. So no
- * other feature has to report its changes, and one that lasts less than a second is no event. The status also tells which applications are available. */
+ * other feature has to report its changes, and one that lasts less than a second is no event. The status also tells which applications are available. Its thread also runs the checks of all features. */
 public final class FleetMonitor implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
@@ -31,6 +31,7 @@ public final class FleetMonitor implements Feature {
     private boolean serving = true;
 
     private boolean sampling = true;
+    private Runnable checks = () -> {};
 
     private volatile @Nullable AdminStatus last;
 
@@ -60,12 +61,14 @@ public final class FleetMonitor implements Feature {
     @Override
     public void open(FeatureContext context) {
         saved.load();
+        checks = context::runChecks;
     }
 
     @Override
     public void start() {
         worker.every(
                 INTERVAL, () -> Duration.ofNanos(Math.max(INTERVAL.toNanos(), PAUSE_FACTOR * pollNanos)), this::poll);
+        worker.every(INTERVAL, checks);
         worker.every(history.untilNextSample(), history::untilNextSample, this::sample);
     }
 

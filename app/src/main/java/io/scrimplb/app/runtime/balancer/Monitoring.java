@@ -16,7 +16,6 @@ import io.scrimplb.app.monitoring.accesslog.RequestLogs;
 import io.scrimplb.app.monitoring.doctor.LoadBalancerChecks;
 import io.scrimplb.app.monitoring.doctor.PeerProbe;
 import io.scrimplb.app.monitoring.doctor.SeedCheck;
-import io.scrimplb.app.monitoring.fleet.AdminStatus;
 import io.scrimplb.app.monitoring.fleet.ConfigurationChanges;
 import io.scrimplb.app.monitoring.fleet.EventFeed;
 import io.scrimplb.app.monitoring.fleet.EventLog;
@@ -32,6 +31,7 @@ import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.condition.MemberConditions;
+import io.scrimplb.app.routing.registry.TunnelLabels;
 import io.scrimplb.app.store.credentials.AccessControl;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -46,13 +46,14 @@ import java.util.function.Supplier;
  * parts that are named here.
  */
 record Monitoring(
-        Supplier<AdminStatus> status,
+        LoadBalancerStatus status,
         ProxyEngine proxy,
         Routing routing,
         ActiveConfig config,
         CertificateRegistry certificates,
         ClusterMembership cluster,
-        Supplier<ProxySpec> spec) {
+        Supplier<ProxySpec> spec,
+        TunnelLabels labels) {
 
     /**
      * What the history is made of and kept in.
@@ -75,7 +76,7 @@ record Monitoring(
         var history = new TrafficHistory(proxy.traffic(), clock, new FailureEvents(events, requestLogs.sampler()));
 
         var report = new LocalReport(
-                status,
+                status::now,
                 proxy.traffic(),
                 () -> EndpointProblems.reasons(proxy),
                 cluster::seedStatus,
@@ -90,11 +91,11 @@ record Monitoring(
                 Worker.named("monitor"));
         var fleet = new FleetView(report, events, history, peers);
         var overview = new Overview(
-                fleet, spec, config::shared, () -> https(current.get().tls()));
+                fleet, spec, config::shared, () -> https(config.tls()));
         var machines = new MachineResource(access, fleet, conditions, config::shared);
         var eventFeed = new EventFeed(fleet);
         var alerts = new AlertFeature(
-                () -> routing.isSettled() ? Optional.of(status.get()) : Optional.empty(),
+                () -> routing.isSettled() ? Optional.of(status.polled()) : Optional.empty(),
                 () -> current.get().alerts(),
                 config::shared,
                 peers,
@@ -102,7 +103,7 @@ record Monitoring(
                 clock);
         var peerProbe = new PeerProbe(peers);
         var diagnostics = new LoadBalancerChecks(
-                status, () -> cluster.joined().view(), current, proxy.traffic(), fleet, history, spec);
+                status::now, () -> cluster.joined().view(), current, proxy.traffic(), fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
             register(to.metrics());
             to.addResources(new FleetResources(fleet, eventFeed, overview, records.changes()::isCurrent).all());
@@ -119,7 +120,7 @@ record Monitoring(
     }
 
     private void register(Metrics metrics) {
-        LoadBalancerMetrics.traffic(metrics, proxy.traffic());
+        LoadBalancerMetrics.traffic(metrics, proxy.traffic(), labels::of);
         LoadBalancerMetrics.memory(metrics, proxy.memory());
         metrics.gauge(AppMetrics.TUNNELS, proxy.tunnels()::count);
         LoadBalancerMetrics.certificates(metrics, certificates::status);

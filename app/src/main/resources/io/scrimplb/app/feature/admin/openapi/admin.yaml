@@ -194,9 +194,13 @@ components:
           items: {$ref: "#/components/schemas/StatusProblem"}
     StatusProblem:
       type: object
-      required: [object, message, since]
+      required: [object, severity, summary, message, since]
       properties:
         object: {type: string}
+        severity: {enum: [error, warning]}
+        summary: {type: string}
+        condition: {type: string}
+        endpoint: {type: string}
         message: {type: string}
         since: {$ref: "#/components/schemas/Time"}
     StatusMember:

@@ -1,0 +1,75 @@
+package io.scrimplb.app.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+@Timeout(120)
+@EnabledOnOs(OS.LINUX)
+final class PortWatchTest {
+    private final PortWatch<InetSocketAddress> watch = new PortWatch<>(List::of, false);
+    private final InetSocketAddress address = new InetSocketAddress("127.0.0.2", RefusingAddress.portForLater());
+    private long nanos;
+
+    private PortWatch.Silence look() {
+        nanos += PortWatch.PERIOD.toNanos();
+        watch.look(Set.of(address), nanos).join();
+        return watch.silent().get(address);
+    }
+
+    private static ServerSocketChannel listen(InetSocketAddress at) throws IOException {
+        ServerSocketChannel server = ServerSocketChannel.open().bind(at);
+        server.configureBlocking(false);
+        return server;
+    }
+
+    @Test
+    void aProgramOfThisMachineIsMissedAndFoundAgainWithoutAConnection() throws IOException {
+        assertThat(look()).as("one miss may be a restart").isNull();
+        assertThat(look().result()).isEqualTo(ConnectProbe.Result.REFUSED);
+
+        try (ServerSocketChannel server = listen(address)) {
+            assertThat(look()).isNull();
+            assertThat(server.accept()).isNull();
+        }
+    }
+
+    @Test
+    void aProgramThatListensAtAnotherAddressIsToldSo() throws IOException {
+        try (ServerSocketChannel server = listen(new InetSocketAddress("127.0.0.1", address.getPort()))) {
+            look();
+
+            assertThat(EndpointProblems.cause(look(), address, true))
+                    .contains("listens only on 127.0.0.1: let it listen on 127.0.0.2");
+        }
+    }
+
+    /** A probe whose thread is held up for 200 ms is seen. */
+    @Test
+    void aProgramSeesHardlyAnyProbe() throws IOException {
+        try (ServerSocketChannel server = listen(address)) {
+            int seen = 0;
+            for (int i = 0; i < 40; i++) {
+                assertThat(ConnectProbe.connect(List.of(address), Duration.ofSeconds(30)))
+                        .containsValue(ConnectProbe.Result.OPEN);
+                try (SocketChannel accepted = server.accept()) {
+                    seen += accepted == null ? 0 : 1;
+                }
+            }
+            System.out.println("FIGURE probes of 40 that a program has seen: " + seen);
+            assertThat(seen).isLessThan(20);
+        }
+    }
+}
