@@ -44,7 +44,10 @@ final class HistoryMerge {
         int first = last - points + 1;
         into.put("start", Instant.ofEpochSecond((long) first * stepSeconds).toString());
         into.put("step-seconds", stepSeconds);
-        TrafficSeries.FIELDS.forEach(field -> sum(field, parts, first, points, into));
+        TrafficSeries.FIELDS.forEach(field -> sum(field, false, parts, first, into.putArray(field)));
+        for (String count : List.of("requests", "errors", "bytes")) {
+            sum(count + "-per-second", true, parts, first, into.putArray(count));
+        }
         percentiles(parts, first, points, into);
     }
 
@@ -62,20 +65,26 @@ final class HistoryMerge {
         return part.path(TrafficHistory.LAST).asInt();
     }
 
-    private static void sum(String field, List<JsonNode> parts, int first, int points, ObjectNode into) {
-        ArrayNode sums = into.putArray(field);
-        for (int step = first; step < first + points; step++) {
+    /** @param asCounts whether to turn rates into the counts of each step */
+    private static void sum(String field, boolean asCounts, List<JsonNode> parts, int first, ArrayNode sums) {
+        for (int step = first; step < first + HistorySpan.POINTS; step++) {
             double sum = 0;
             boolean known = false;
             for (JsonNode part : parts) {
-                JsonNode value = part.path(field).path(index(part, field, step));
+                int index = index(part, field, step);
+                JsonNode value = part.path(field).path(index);
                 known |= value.isNumber();
-                sum += value.asDouble();
+                sum += value.asDouble()
+                        * (asCounts
+                                ? part.path(TrafficSeries.OBSERVED).path(index).asDouble()
+                                : 1);
             }
-            if (known) {
-                sums.add(TrafficSeries.rounded(sum));
-            } else {
+            if (!known) {
                 sums.addNull();
+            } else if (asCounts) {
+                sums.add(Math.round(sum));
+            } else {
+                sums.add(TrafficSeries.rounded(sum));
             }
         }
     }

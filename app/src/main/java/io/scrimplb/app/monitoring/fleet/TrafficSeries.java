@@ -19,11 +19,14 @@ final class TrafficSeries {
     static final List<String> FIELDS =
             List.of(TrafficHistory.REQUESTS, "errors-per-second", "bytes-per-second", "in-flight");
 
-    /** Memory for one series: its step, the numbers and a sketch for each point, and the distribution of the current step. */
-    static final int BYTES = HistorySpan.POINTS * (4 + 4 * FIELDS.size() + LatencySketch.BYTES)
+    /** Memory for one series: its step, its samples, the numbers and a sketch for each point, and the distribution of the current step. */
+    static final int BYTES = HistorySpan.POINTS * (4 + 2 + 4 * FIELDS.size() + LatencySketch.BYTES)
             + LatencyDistribution.BUCKETS * 8
             + 4 * 16
             + 48;
+
+    /** The series that tells for how long each step was observed. It is less than the step for the first one and the running one. */
+    static final String OBSERVED = "observed-seconds";
 
     private static final int NONE = -1;
 
@@ -32,10 +35,10 @@ final class TrafficSeries {
     /** The number of the step for which each point is valid. */
     private final int[] steps = new int[HistorySpan.POINTS];
 
+    private final short[] samples = new short[HistorySpan.POINTS];
     private final float[] means = new float[HistorySpan.POINTS * FIELDS.size()];
     private final byte[] sketches = new byte[HistorySpan.POINTS * LatencySketch.BYTES];
     private int current = NONE;
-    private int samples;
     private LatencyDistribution latencies = new LatencyDistribution();
 
     TrafficSeries(HistorySpan span) {
@@ -49,15 +52,15 @@ final class TrafficSeries {
         int slot = slot(step);
         if (step != current) {
             current = step;
-            samples = 0;
+            samples[slot] = 0;
             steps[slot] = step;
             Arrays.fill(means, slot * numbers.length, (slot + 1) * numbers.length, 0);
             latencies = new LatencyDistribution();
         }
-        samples++;
+        samples[slot] = (short) Math.min(Short.MAX_VALUE, samples[slot] + 1);
         for (int field = 0; field < numbers.length; field++) {
             int at = slot * numbers.length + field;
-            means[at] += (float) ((numbers[field] - means[at]) / samples);
+            means[at] += (float) ((numbers[field] - means[at]) / samples[slot]);
         }
         latencies.add(recent);
         LatencySketch.write(latencies, sketches, slot * LatencySketch.BYTES);
@@ -80,10 +83,12 @@ final class TrafficSeries {
      */
     void writeTo(ObjectNode entry, int last) {
         List<ArrayNode> lists = FIELDS.stream().map(entry::putArray).toList();
+        ArrayNode observed = entry.putArray(OBSERVED);
         byte[] ordered = new byte[sketches.length];
         int first = last - HistorySpan.POINTS + 1;
         for (int i = 0; i < HistorySpan.POINTS; i++) {
             int slot = slot(first + i);
+            observed.add(steps[slot] == first + i ? samples[slot] * HistorySpan.QUARTER.stepSeconds() : 0);
             if (steps[slot] != first + i) {
                 lists.forEach(ArrayNode::addNull);
                 continue;
@@ -99,7 +104,9 @@ final class TrafficSeries {
 
     void write(DataOutputStream out) throws IOException {
         out.writeInt(current);
-        out.writeInt(samples);
+        for (short taken : samples) {
+            out.writeShort(taken);
+        }
         // As distances, most steps are equal and take no room.
         for (int slot = 0; slot < steps.length; slot++) {
             out.writeInt(steps[slot] == NONE ? NONE : steps[slot] - slot);
@@ -113,7 +120,9 @@ final class TrafficSeries {
     /** Reads what {@link #write} wrote. */
     void read(DataInputStream in) throws IOException {
         current = in.readInt();
-        samples = in.readInt();
+        for (int slot = 0; slot < samples.length; slot++) {
+            samples[slot] = in.readShort();
+        }
         for (int slot = 0; slot < steps.length; slot++) {
             int distance = in.readInt();
             steps[slot] = distance == NONE ? NONE : distance + slot;
@@ -123,7 +132,9 @@ final class TrafficSeries {
         }
         in.readFully(sketches);
         // Each request is in about ten samples, and a sketch adds a thousand for each unit of weight.
-        double requests = (double) means[slot(current) * FIELDS.size()] * samples * HistorySpan.QUARTER.stepSeconds();
+        double requests = (double) means[slot(current) * FIELDS.size()]
+                * samples[slot(current)]
+                * HistorySpan.QUARTER.stepSeconds();
         LatencySketch.addTo(latencies, sketches, slot(current) * LatencySketch.BYTES, requests / 100);
     }
 }

@@ -1,6 +1,7 @@
 // Every change shows its effect before it is made. A change of a document can be undone after.
 //
 // A change is a list of steps. Each is a request {method, path, body, query}, or has the name of a document in place of the path.
+// A step that is a probe is never made; the preview only shows what it would take away.
 import { documentPath, readDocument, refresh, send, withQuery } from './api.js';
 import { localTimes } from './format.js';
 import { Failure, html, notify, openDialog, useEffect, useFields, useRef, useState } from './ui.js';
@@ -27,9 +28,9 @@ export function usePreview(plan, input) {
         for (const step of steps ?? []) {
           const answer = await request(step, { 'dry-run': true });
           losses.push(...answer['takes-away'] ?? []);
-          effects.push(...answer.effects.filter(line => !losses.includes(line)));
+          if (!step.probe) effects.push(...answer.effects.filter(line => !losses.includes(line)));
         }
-        show({ steps, effects, losses });
+        show({ steps: steps?.filter(step => !step.probe), effects, losses });
       } catch (error) {
         show({ error });
       }

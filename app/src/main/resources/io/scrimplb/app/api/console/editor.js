@@ -19,6 +19,9 @@ const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2
 const HEADER_KINDS = ['response', 'request'].flatMap(message => [['set', 'Set in'], ['add', 'Add to'], ['remove', 'Remove from']]
   .map(([action, text]) => [`${message} ${action}`, `${text} the ${message}`]));
 
+/** Whether a public authority would issue a certificate for a domain by its usual checks. */
+const isPublic = domain => /^[^*]+\.[a-z][\w-]+$/i.test(domain) && !/\.(test|local|localhost|internal|lan|home|arpa|invalid|example)$/i.test(domain);
+
 /** Reads what the form begins with: its values, and for an existing application the document that holds its settings. */
 async function load(name, { session }) {
   const { machines } = await read('machines');
@@ -42,9 +45,17 @@ function missing(values, wantsHttps) {
     wantsHttps && !/.@./.test(values.email) && 'your email address',
     speaksHttp(values) && values.login === 'password' && values.users.some(user => !user.name || !(user.password || user.hash)) && 'user and password',
     speaksHttp(values) && values.login === 'service' && !values.service && 'the name of the login',
+    speaksHttp(values) && values.headers.some(row => row.name && !row.value && !row.kind.endsWith('remove')) && 'the value of the header',
   ].filter(Boolean);
   return needs.length ? `Fill in ${list(needs)}.` : null;
 }
+
+const isRemote = ({ place }) => place === 'new' || place === 'machine';
+
+/** Another machine announces its routes itself. To learn beforehand whom they hurt, this asks about the same ones at an unused address. */
+const routeProbe = values => ({
+  probe: true, document: `static-backends/${values.name}`, method: 'PUT', body: routeOf({ ...values, place: 'address', target: '192.0.2.1:80' }),
+});
 
 /** The steps that save the form. Protection comes first, so that the application is never public without it. */
 async function plan(values, start, wantsHttps, hashes) {
@@ -60,6 +71,7 @@ async function plan(values, start, wantsHttps, hashes) {
     JSON.stringify(body) !== JSON.stringify(before) && { document: `${kind}/${name}`, method: 'PUT', body, revision, query: PREVIEWED },
     wantsHttps && acmeStep(values.email),
     place === 'local' && !(start.document && flag === flagOf(start.values)) && { method: 'POST', path: 'local-applications', body: { application: flag } },
+    isRemote(values) && routeProbe(values),
   ].filter(Boolean);
 }
 
@@ -76,7 +88,8 @@ function Place({ values, field, machines }) {
     <fieldset class="places"><legend>Where do requests go?</legend>${places.map(([place, text, more]) => html`
       <label><input type="radio" name="place" value=${place} checked=${place === values.place} onChange=${() => field('place').onChange(place)} />
         <span><strong>${text}</strong><small>${more}</small></span></label>`)}
-    </fieldset>`;
+    </fieldset>
+    ${!shared.session.owner && html`<p class="dim">To add a port of this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
 }
 
 function Route({ values, field, isNew }) {
@@ -173,8 +186,8 @@ function remove({ name, place }) {
 function Form({ start, onCommand }) {
   const { site } = useContext(Shared), isNew = !start.document, hashes = useRef(new Map()).current;
   const [values, field] = useFields(start.values), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
-  const { name, place } = values, remote = place === 'new' || place === 'machine';
-  const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).length > 0, wantsHttps = offersHttps && values.https;
+  const { name, place } = values, remote = isRemote(values);
+  const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic), wantsHttps = offersHttps && values.https;
   const lack = missing(values, wantsHttps), input = JSON.stringify(values);
   const preview = usePreview(lack ? null : () => plan(values, start, wantsHttps, hashes), input);
   const [confirmed, setConfirmed] = useState(''), losses = preview.losses?.join('\n') ?? '';
@@ -208,7 +221,7 @@ function Form({ start, onCommand }) {
         ${place === 'elsewhere' ? html`
           <div>
             <${Routes} application=${start.application} most=${10} />
-            <p class="dim">A file, a flag or a label on its machine sets domain and port; change them there. What you set here applies in addition.</p>
+            <p class="dim">Its own machine sets domain and port, in a file, a label or a command; change them there. What you set here applies in addition.</p>
           </div>` : html`<${Route} values=${values} field=${field} isNew=${isNew} />`}
         ${offersHttps && html`
           <fieldset><legend>HTTPS</legend>

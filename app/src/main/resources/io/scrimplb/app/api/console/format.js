@@ -66,7 +66,7 @@ export function yaml(object) {
   return Object.entries(object).filter(([, value]) => value != null).flatMap(([name, value]) => {
     const key = `${scalar(name)}:`;
     if (isScalar(value)) return `${key} ${scalar(value)}`;
-    if (!Array.isArray(value)) return Object.keys(value).length ? [key, ...yaml(value).map(line => `  ${line}`)] : `${key} {}`;
+    if (!Array.isArray(value)) return yaml(value).length ? [key, ...yaml(value).map(line => `  ${line}`)] : `${key} {}`;
     if (value.every(isScalar)) return `${key} [${value.map(scalar).join(', ')}]`;
     return [key, ...value.flatMap(entry => yaml(entry).map((line, i) => `${i ? '    ' : '  - '}${line}`))];
   });

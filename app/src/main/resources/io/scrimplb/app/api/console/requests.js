@@ -114,7 +114,7 @@ export function RequestsPage({ route: { query: { application, filter, status = '
           ${application && html`<a href="#/requests">All applications</a>`}
           <button type="button" onClick=${() => setPaused(!paused)}>${paused ? 'Resume' : 'Pause'}</button>
         </div>
-        <${RequestList} query=${{ application, filter, status }} most=${50} paused=${paused} />
+        <${RequestList} query=${{ application, filter, status }} most=${40} paused=${paused} />
       </section>
     <//>`;
 }

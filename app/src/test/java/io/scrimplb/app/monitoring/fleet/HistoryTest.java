@@ -87,6 +87,18 @@ final class HistoryTest {
     }
 
     @Test
+    void oneRequestCountsAsOneInAStepThatHasJustBegun() {
+        requests("lb-a", "blog", 1, 200, 10);
+        pass(STEP, "lb-a", "lb-b");
+
+        for (String span : List.of("15m", "1h", "24h", "30d")) {
+            assertThat(newest(read(span, Scope.APPLICATION, "blog"), "requests").asInt())
+                    .as(span)
+                    .isOne();
+        }
+    }
+
+    @Test
     void theTrafficOfAllLoadBalancersIsAddedStepByStep() {
         requests("lb-a", "blog", 90, 200, 10);
         requests("lb-b", "blog", 10, 503, 900);

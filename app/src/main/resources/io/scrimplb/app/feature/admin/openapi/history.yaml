@@ -24,13 +24,16 @@ paths:
                 allOf:
                   - {$ref: "#/components/schemas/Answered"}
                   - type: object
-                    required: [start, step-seconds, requests-per-second, errors-per-second, bytes-per-second, in-flight, p50-seconds, p95-seconds, p99-seconds, marks]
+                    required: [start, step-seconds, requests-per-second, errors-per-second, bytes-per-second, requests, errors, bytes, in-flight, p50-seconds, p95-seconds, p99-seconds, marks]
                     properties:
                       start: {$ref: "#/components/schemas/Time"}
                       step-seconds: {type: integer}
                       requests-per-second: {$ref: "#/components/schemas/Series"}
                       errors-per-second: {$ref: "#/components/schemas/Series"}
                       bytes-per-second: {$ref: "#/components/schemas/Series"}
+                      requests: {$ref: "#/components/schemas/Series"}
+                      errors: {$ref: "#/components/schemas/Series"}
+                      bytes: {$ref: "#/components/schemas/Series"}
                       in-flight: {$ref: "#/components/schemas/Series"}
                       p50-seconds: {$ref: "#/components/schemas/Series"}
                       p95-seconds: {$ref: "#/components/schemas/Series"}
