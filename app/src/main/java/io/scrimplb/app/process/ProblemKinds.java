@@ -48,7 +48,7 @@ final class ProblemKinds {
             case "drain" -> machine + " is drained";
             case "acme" -> "Automatic certificates on " + machine + " have a problem";
             case "dns" -> "DNS on " + machine + " has a problem";
-            case "access log", "cluster", "orchestrator", "shared configuration", "virtual IP", "address" ->
+            case "access log", "cluster", "console", "orchestrator", "shared configuration", "virtual IP", "address" ->
                 "The " + subject.kind() + " has a problem on " + machine;
             default -> machine + " has a problem with " + subject;
         };

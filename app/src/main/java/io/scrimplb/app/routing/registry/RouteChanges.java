@@ -182,8 +182,10 @@ add(losses, called(old.get()) + " is no longer served at ", old.get().url(), "")
         if (filter instanceof ClientCertificateSpec) {
             return Optional.of("client certificate");
         }
-        return Optional.ofNullable(filter instanceof AllowSpec ? "allow" : filter instanceof DenySpec ? "deny" : null)
-                .map(key -> key + " list");
+        if (filter instanceof AllowSpec) {
+return Optional.of("allow list");
+}
+return filter instanceof DenySpec ? Optional.of("deny list") : Optional.empty();
     }
 
     private static Set<String> kinds(@Nullable UpstreamSpec upstream) {
