@@ -50,7 +50,9 @@ public final class ConsoleConfig {
         this.domain = domain;
         this.login = login;
         this.roles = List.copyOf(roles);
-        Duration ofLogin = login.isPresent() && login.get().kind() instanceof LoginConfig.Oidc oidc ? oidc.sessionTime() : FORWARD_SESSION_TIME;
+        Duration ofLogin = login.isPresent() && login.get().kind() instanceof LoginConfig.Oidc oidc
+                ? oidc.sessionTime()
+                : FORWARD_SESSION_TIME;
         for (People people : roles) {
             hashes.putAll(people.users());
             people.users().keySet().forEach(name -> rules.put(passwordRule(people, name), SESSION_TIME));

@@ -187,9 +187,9 @@ public final class RouteChanges {
             return Optional.of("client certificate");
         }
         if (filter instanceof AllowSpec) {
-return Optional.of("allow list");
-}
-return filter instanceof DenySpec ? Optional.of("deny list") : Optional.empty();
+            return Optional.of("allow list");
+        }
+        return filter instanceof DenySpec ? Optional.of("deny list") : Optional.empty();
     }
 
     private static Set<String> kinds(@Nullable UpstreamSpec upstream) {

@@ -131,9 +131,11 @@ final class ConsoleLoginTest {
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 
         // Wrong tokens from the same address keep out neither a session nor the admin address.
-await().atMost(PATIENCE).pollInterval(Duration.ofMillis(1)).until(() -> ask("GET /metrics", "", bearer("scrimp-api-a.b")).status() == 429);
-assertThat(lb.admin("GET /metrics", "", "wrong").status()).isEqualTo(401);
-String owner = bearer(token(redeem(lb, ticket)));
+        await().atMost(PATIENCE)
+                .pollInterval(Duration.ofMillis(1))
+                .until(() -> ask("GET /metrics", "", bearer("scrimp-api-a.b")).status() == 429);
+        assertThat(lb.admin("GET /metrics", "", "wrong").status()).isEqualTo(401);
+        String owner = bearer(token(redeem(lb, ticket)));
         assertThat(ask("GET /metrics", "", owner).body()).contains("scrimp_routes");
         assertThat(ask("GET /api/v1/openapi.json", "").json().path("paths").has("/login"))
                 .isTrue();
