@@ -73,6 +73,7 @@ class SmallProcessesIT {
                         ".*app.(edge.(acme|dns|vip)|orchestrator.(scaling|actuator)|store.(postgresql|database))[.].*"))
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.compress.") || name.contains(".zstd."))
                 .noneMatch(name -> name.contains(".auth.oidc.") || name.startsWith("org.jose4j."))
+                .noneMatch(name -> name.endsWith(".ConsoleDomain") || name.endsWith(".AdminResponder"))
                 .doesNotContain("org.jgroups.protocols.AuthHeader");
         for (Path log : List.of(backendClasses, balancerClasses)) {
             assertThat(Files.readAllLines(log))

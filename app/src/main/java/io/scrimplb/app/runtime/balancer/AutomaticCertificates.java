@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class AutomaticCertificates implements Feature {
     private final Supplier<TlsConfig> tls;
-    private final Function<TlsConfig, AcmeService> factory;
+    private final Function<TlsConfig, Feature> factory;
     private final boolean replacing;
     private final Worker worker = Worker.named("acme-switch");
 
@@ -36,9 +36,10 @@ final class AutomaticCertificates implements Feature {
 
     /**
      * @param tls the settings in force; must not block
+     * @param factory makes the {@link AcmeService}. A lambda that names this type would load it
      * @param replacing whether this process takes the clients of another one
      */
-    AutomaticCertificates(Supplier<TlsConfig> tls, Function<TlsConfig, AcmeService> factory, boolean replacing) {
+    AutomaticCertificates(Supplier<TlsConfig> tls, Function<TlsConfig, Feature> factory, boolean replacing) {
         this.tls = tls;
         this.factory = factory;
         this.replacing = replacing;
@@ -69,7 +70,7 @@ final class AutomaticCertificates implements Feature {
     private synchronized void follow() {
         TlsConfig now = tls.get();
         if (service == null && now.acme().isPresent() && context != null && !closed) {
-            AcmeService made = factory.apply(now);
+            var made = (AcmeService) factory.apply(now);
             if (replacing) {
                 made.replacesAnother();
             }
