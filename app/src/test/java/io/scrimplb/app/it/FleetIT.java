@@ -92,6 +92,8 @@ class FleetIT {
 
         CompletableFuture<String> told = stream(asked, text -> text.contains("application-lost"));
         backend.term();
+        // It would be served for another minute.
+        blog.close();
         assertThat(told.get()).contains("id: 20", "\"object\":\"application blog\"");
         Waiting.until(
                 "the other one shows the events, too",
@@ -100,7 +102,7 @@ class FleetIT {
                         .containsAll(List.of("load-balancer-started", "application-lost")));
 
         assertThat(alerts.poll(30, TimeUnit.SECONDS)).isEqualTo("application-lost began");
-        site.backend("blog", blog.port(), "blog.test", port);
+        site.backend("blog", rig.closing(TestEndpoint.named("blog")).port(), "blog.test", port);
         // It is the next one, so only one load balancer told the first.
         assertThat(alerts.poll(60, TimeUnit.SECONDS)).isEqualTo("application-lost ended");
         serving.process().kill();
@@ -116,7 +118,7 @@ class FleetIT {
             String kind = alert.path("kind").asText();
             if (alert.path("id").asText().startsWith("problem listener ")) {
                 portAlerts.add(alert.path("object").asText());
-            } else {
+            } else if (!kind.equals("problem")) {
                 alerts.add(kind + " " + alert.path("state").asText());
             }
             exchange.sendResponseHeaders(204, -1);
