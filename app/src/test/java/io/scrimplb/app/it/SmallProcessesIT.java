@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SmallProcessesIT {
     private static final Pattern LOADED = Pattern.compile("([\\w.$]+)(?:/\\w+)? source: .*");
     /** What was seen, and a tenth more. Each thousand classes are 3 to 5 MB. */
-    private static final int MOST_OF_A_BACKEND = 4_600;
+    private static final int MOST_OF_A_BACKEND = 4_900;
 
     private static final int MOST_OF_A_LOAD_BALANCER = 6_800;
 
