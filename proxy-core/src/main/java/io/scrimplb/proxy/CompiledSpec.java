@@ -41,6 +41,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -256,12 +257,17 @@ final class CompiledSpec {
     }
 
     Collection<EndpointCounters> endpointCounters() {
+        return endpointCounters(name -> true);
+    }
+
+    Collection<EndpointCounters> endpointCounters(Predicate<String> applications) {
         Set<EndpointCounters> all = Collections.newSetFromMap(new IdentityHashMap<>());
-        for (Upstream upstream : upstreams.all()) {
-            for (Endpoint endpoint : upstream.endpoints()) {
-                all.add(endpoint.state().counters());
+        upstreams.byName().forEach((name, upstream) -> {
+            if (applications.test(name)) {
+                upstream.endpoints()
+                        .forEach(endpoint -> all.add(endpoint.state().counters()));
             }
-        }
+        });
         return all;
     }
 

@@ -457,6 +457,11 @@ public final class ProxyEngine implements ProxyServer {
         }
 
         @Override
+        public Collection<EndpointCounters> endpoints(Predicate<String> applications) {
+            return compiled.endpointCounters(applications);
+        }
+
+        @Override
         public Collection<ApplicationCounters> applications() {
             List<ApplicationCounters> all = new ArrayList<>(compiled.applicationCounters());
             all.add(context.unattributed());

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.telemetry;
 
 import java.util.Collection;
+import java.util.function.Predicate;
 
 /**
  * All counters of the proxy. Any thread may read them at any time. An application keeps its counters as long as it exists, and then
@@ -11,6 +12,13 @@ public interface TrafficCounters {
     Collection<RequestCounters> requests();
 
     Collection<EndpointCounters> endpoints();
+
+    /** Those of some applications. */
+    default Collection<EndpointCounters> endpoints(Predicate<String> applications) {
+        return endpoints().stream()
+                .filter(counters -> applications.test(counters.application()))
+                .toList();
+    }
 
     /** One for each application, and {@link RequestCounters#NO_APPLICATION} for errors that concern no application. */
     Collection<ApplicationCounters> applications();

@@ -147,7 +147,7 @@ public final class RequestSampler {
     @Nullable
     AccessLog receiver(@Nullable String application, RequestSeverity severity, boolean chosen) {
         // An open console asks all the time.
-if (severity == RequestSeverity.NONE && (!chosen || ConsoleConfig.UPSTREAM.equals(application))) {
+        if (severity == RequestSeverity.NONE && (!chosen || ConsoleConfig.UPSTREAM.equals(application))) {
             return null;
         }
         Kind kind = severity == RequestSeverity.NONE ? ordinary : severity == RequestSeverity.SLOW ? slow : failed;

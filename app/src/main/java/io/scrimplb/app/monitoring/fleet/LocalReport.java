@@ -111,13 +111,16 @@ public final class LocalReport {
 
     ArrayNode applications(AdminStatus of, Predicate<String> wanted, int maxDomains) {
         TrafficSample sample = new TrafficSample(traffic, System.nanoTime(), wanted);
-        Map<String, String> why = reasons.get();
+        List<ApplicationStatus> shown = of.applications().stream()
+                .filter(application -> wanted.test(application.name()))
+                .toList();
+        // Finding the reasons takes a look at all endpoints.
+        boolean fit = shown.stream()
+                .flatMap(application -> application.endpoints().stream())
+                .allMatch(EndpointStatus::serves);
+        Map<String, String> why = fit ? Map.of() : reasons.get();
         ArrayNode entries = JSON.arrayNode();
-        for (ApplicationStatus application : of.applications()) {
-            if (wanted.test(application.name())) {
-                entries.add(application(application, sample, why, maxDomains));
-            }
-        }
+        shown.forEach(application -> entries.add(application(application, sample, why, maxDomains)));
         return entries;
     }
 

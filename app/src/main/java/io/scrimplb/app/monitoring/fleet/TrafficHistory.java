@@ -1,8 +1,8 @@
 package io.scrimplb.app.monitoring.fleet;
 
-import io.scrimplb.app.config.ConsoleConfig;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.io.IOException;
@@ -124,11 +124,12 @@ public final class TrafficHistory {
     /** What the applications have served since the last call, and its sum as {@link UsageLedger#TOTAL}. */
     synchronized Map<String, Usage> takeServed() {
         Map<String, Usage> served = meter.take();
-// The bytes of an open console are paid for, but its requests would drown those of a quiet site.
-served.computeIfPresent(ConsoleConfig.UPSTREAM, (name, usage) -> new Usage(0, 0, usage.bytesIn(), usage.bytesOut(), 0, 0));
+        // The bytes of an open console are paid for, but its requests would drown those of a quiet site.
+        served.computeIfPresent(
+                ConsoleConfig.UPSTREAM, (name, usage) -> new Usage(0, 0, usage.bytesIn(), usage.bytesOut(), 0, 0));
         served.values().stream().reduce(Usage::plus).ifPresent(sum -> served.put(UsageLedger.TOTAL, sum));
         served.remove(RequestCounters.NO_APPLICATION);
-served.remove(ConsoleConfig.UPSTREAM);
+        served.remove(ConsoleConfig.UPSTREAM);
         return served;
     }
 
@@ -144,7 +145,7 @@ served.remove(ConsoleConfig.UPSTREAM);
         add(takeServed());
         TrafficSample sample = new TrafficSample(traffic, nowNanos);
         Map<String, TrafficStats> figures = sample.all();
-figures.remove(ConsoleConfig.UPSTREAM);
+        figures.remove(ConsoleConfig.UPSTREAM);
         recent = figures.values().stream().reduce(new TrafficStats(), TrafficStats::add);
         figures.remove(RequestCounters.NO_APPLICATION);
         int steps =

@@ -46,12 +46,10 @@ final class TrafficSample {
                         .add(counters);
             }
         }
-        for (EndpointCounters counters : source.endpoints()) {
-            if (wanted.test(counters.application())) {
-                endpoints
-                        .computeIfAbsent(counters.application(), name -> new HashMap<>())
-                        .put(counters.backend(), counters);
-            }
+        for (EndpointCounters counters : source.endpoints(wanted)) {
+            endpoints
+                    .computeIfAbsent(counters.application(), name -> new HashMap<>())
+                    .put(counters.backend(), counters);
         }
         for (ApplicationCounters counters : source.applications()) {
             if (wanted.test(counters.application())) {
@@ -107,15 +105,35 @@ final class TrafficSample {
         return sum;
     }
 
-    /** The traffic by application, with {@link RequestCounters#NO_APPLICATION} for requests without one. */
+    /** The traffic by application, with {@link RequestCounters#NO_APPLICATION} for requests without one. The figures must not be changed. */
     Map<String, TrafficStats> all() {
         Map<String, Integer> waiting = new HashMap<>();
         source.conditions().forEach(condition -> waiting.put(condition.application(), condition.waiting()));
         Set<String> names = new HashSet<>(requests.keySet());
         names.addAll(endpoints.keySet());
         Map<String, TrafficStats> all = new HashMap<>();
-        names.forEach(name -> all.put(name, application(name, waiting.getOrDefault(name, 0))));
+        TrafficStats none = new TrafficStats();
+        for (String name : names) {
+            int waits = waiting.getOrDefault(name, 0);
+            all.put(name, waits == 0 && isUnused(name) ? none : application(name, waits));
+        }
         return all;
+    }
+
+    /** Figures take kilobytes to compute, and in a large cluster most applications have never had a request. */
+    private boolean isUnused(String name) {
+        for (RequestCounters counters : requests.getOrDefault(name, List.of())) {
+            if (counters.requests() > 0) {
+                return false;
+            }
+        }
+        for (EndpointCounters counters : endpoints.getOrDefault(name, Map.of()).values()) {
+            if (counters.begun() > 0) {
+                return false;
+            }
+        }
+        ApplicationCounters counters = applications.get(name);
+        return counters == null || counters.requests() == 0;
     }
 
     /** Sets which requests of an application are slow; 0 changes nothing. */

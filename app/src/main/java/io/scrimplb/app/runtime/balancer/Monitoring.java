@@ -90,8 +90,7 @@ record Monitoring(
                 () -> config.shared().closed(clock.instant()),
                 Worker.named("monitor"));
         var fleet = new FleetView(report, events, history, peers);
-        var overview = new Overview(
-                fleet, spec, config::shared, () -> https(config.tls()));
+        var overview = new Overview(fleet, spec, config::shared, () -> https(config.tls()));
         var machines = new MachineResource(access, fleet, conditions, config::shared);
         var eventFeed = new EventFeed(fleet);
         var alerts = new AlertFeature(

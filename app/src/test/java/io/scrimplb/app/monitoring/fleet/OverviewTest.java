@@ -1,12 +1,12 @@
 package io.scrimplb.app.monitoring.fleet;
 
-import io.scrimplb.app.config.ConsoleConfig;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.api.FleetResources;
 import io.scrimplb.app.api.HistoryResources;
 import io.scrimplb.app.config.AuthSpec;
+import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.feature.admin.Access;
 import io.scrimplb.app.feature.admin.AdminRequest;
@@ -243,20 +243,20 @@ final class OverviewTest {
     }
 
     @Test
-void theConsoleItselfShowsOnlyInTheBytesAndWithItsFailures() throws IOException {
-asked.serve(ConsoleConfig.UPSTREAM, 5, 0, 11);
-log(ConsoleConfig.UPSTREAM, "/api/v1/overview", 200);
-log(ConsoleConfig.UPSTREAM, "/api/v1/failing", 500);
-sample();
+    void theConsoleItselfShowsOnlyInTheBytesAndWithItsFailures() throws IOException {
+        asked.serve(ConsoleConfig.UPSTREAM, 5, 0, 11);
+        log(ConsoleConfig.UPSTREAM, "/api/v1/overview", 200);
+        log(ConsoleConfig.UPSTREAM, "/api/v1/failing", 500);
+        sample();
 
-JsonNode totals = overview.page(HistorySpan.DAY, "", 0, 0).path("totals");
+        JsonNode totals = overview.page(HistorySpan.DAY, "", 0, 0).path("totals");
 
-assertThat(totals.path("requests").asInt()).isZero();
-assertThat(totals.path("bytes-out").asInt()).isEqualTo(50);
-assertThat(read("log", Access.READ).findValuesAsText("status")).containsExactly("500");
-}
+        assertThat(totals.path("requests").asInt()).isZero();
+        assertThat(totals.path("bytes-out").asInt()).isEqualTo(50);
+        assertThat(read("log", Access.READ).findValuesAsText("status")).containsExactly("500");
+    }
 
-private void log(String application, String path, int status) throws IOException {
+    private void log(String application, String path, int status) throws IOException {
         var line = new AccessRecord(
                 1,
                 application,
