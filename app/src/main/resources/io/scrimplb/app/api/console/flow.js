@@ -4,7 +4,7 @@ import { machineMark } from './machines.js';
 import { applicationLink, Card, html, Mark, Pending, Shared, useContext, useResource } from './ui.js';
 
 const MOST = 8; // machines
-const WAYS = { local: 'same machine', direct: 'direct', tunnel: 'tunnel' };
+const WAYS = { local: 'local', direct: 'direct', tunnel: 'tunnel' };
 
 /** The requests in a second that the endpoints get which a test accepts. */
 const rateOf = (applications, accepts) => applications.flatMap(one => one.endpoints).filter(accepts)
@@ -14,7 +14,7 @@ function Branch({ mark, name, way, rate, share, applications, more }) {
   return html`
     <li class=${mark}>
       <div class="way ${way}" style=${{ borderBottomWidth: `${2 + Math.round(6 * share)}px` }}>
-        ${WAYS[way] ?? way}${rate >= 1 && html`<br />${count(rate)}/s`}
+        ${WAYS[way] ?? way}${rate >= 1 && html`<span>${count(rate)}/s</span>`}
       </div>
       <div class="node">
         <strong>${name}</strong>
