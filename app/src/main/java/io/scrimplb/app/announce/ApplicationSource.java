@@ -3,6 +3,7 @@ package io.scrimplb.app.announce;
 import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.deploy.Service;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -15,18 +16,24 @@ public interface ApplicationSource extends AutoCloseable {
      *
      * @param problems one line each
      * @param warnings the same for what keeps no application from working as it is written
+     * @param outdated the applications that go on as they were before a problem, by its line
      */
-    record Contents(List<ApplicationConfig> applications, List<String> problems, List<String> warnings) {
+    record Contents(
+            List<ApplicationConfig> applications,
+            List<String> problems,
+            List<String> warnings,
+            Map<String, List<String>> outdated) {
         public static final Contents EMPTY = new Contents(List.of(), List.of());
 
         public Contents {
             applications = List.copyOf(applications);
             problems = List.copyOf(problems);
             warnings = List.copyOf(warnings);
+            outdated = Map.copyOf(outdated);
         }
 
         public Contents(List<ApplicationConfig> applications, List<String> problems) {
-            this(applications, problems, List.of());
+            this(applications, problems, List.of(), Map.of());
         }
     }
 

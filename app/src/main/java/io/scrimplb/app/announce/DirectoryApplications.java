@@ -8,7 +8,6 @@ import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.app.process.Worker;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -99,7 +98,10 @@ final class DirectoryApplications implements ApplicationSource {
     private void handOver(Consumer<Contents> consumer) {
         vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.problems()));
         List<ApplicationConfig> applications = new ArrayList<>(last.applications());
-        Set<String> problems = new TreeSet<>(byFile(last.problems()));
+        Map<String, String> lines = byFile(last.problems());
+        Set<String> problems = new TreeSet<>(lines.values());
+        Map<String, List<String>> outdated = new HashMap<>();
+        lines.forEach((file, line) -> outdated.put(line, last.outdated().getOrDefault(file, List.of())));
         vanished.forEach((name, one) -> {
             applications.addAll(one.endpoints);
             if (one.waited) {
@@ -107,18 +109,18 @@ final class DirectoryApplications implements ApplicationSource {
                         "application " + name + " is in no valid file any more, and stays until the errors are fixed");
             }
         });
-        consumer.accept(new Contents(applications, List.copyOf(problems), last.warnings()));
+        consumer.accept(new Contents(applications, List.copyOf(problems), last.warnings(), outdated));
     }
 
     /** One line for all errors of a file. */
-    private static Collection<String> byFile(List<ConfigProblem> errors) {
+    private static Map<String, String> byFile(List<ConfigProblem> errors) {
         Map<String, String> lines = new TreeMap<>();
         for (ConfigProblem error : errors) {
             String file = error.origin() instanceof ValueOrigin.InFile in ? in.file() : "";
             boolean named = lines.containsKey(file) && error.origin().equals(new ValueOrigin.InFile(file, 0, 0));
             lines.merge(file, named ? error.message() : error.toString(), (first, next) -> first + "; " + next);
         }
-        return lines.values();
+        return lines;
     }
 
     @Override

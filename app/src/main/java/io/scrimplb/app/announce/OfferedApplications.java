@@ -6,6 +6,7 @@ import io.scrimplb.app.deploy.Overlay;
 import io.scrimplb.app.local.LocalApplications;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Problems;
+import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.registry.OwnApplication;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -32,6 +33,9 @@ import org.slf4j.LoggerFactory;
 /** Merges the sources into the announcement. If two have an application of the same name, the first one wins. Thread-safe. */
 final class OfferedApplications {
     private static final Logger log = LoggerFactory.getLogger(OfferedApplications.class);
+
+    /** A broken file is a problem of so many of its applications. */
+    private static final int MAX_OUTDATED = 5;
 
     private final Map<String, ApplicationSource.Contents> sources = new LinkedHashMap<>();
     private final LocalApplications local;
@@ -155,7 +159,14 @@ final class OfferedApplications {
         List<ApplicationConfig> all = new ArrayList<>();
         origins = new HashMap<>();
         sources.forEach((name, present) -> {
-            present.problems().forEach(problem -> found.add(new Problem(name, problem)));
+            for (String problem : present.problems()) {
+                List<String> outdated = present.outdated().getOrDefault(problem, List.of());
+                (outdated.isEmpty() ? List.of("") : outdated)
+                        .stream()
+                                .limit(MAX_OUTDATED)
+                                .forEach(
+                                        application -> found.add(new Problem(new Subject(name, application), problem)));
+            }
             present.warnings().forEach(warning -> warnings.add(new Problem(name, warning)));
             for (ApplicationConfig application : present.applications()) {
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
@@ -225,7 +236,10 @@ final class OfferedApplications {
         found.replaceAll(Problem::error);
         found.addAll(warnings);
         found.replaceAll(Problem::apart);
-        problems.set(found).begun().forEach(problem -> log.warn("{}", problem.message()));
+        problems.set(found).begun().stream()
+                .map(Problem::message)
+                .distinct()
+                .forEach(message -> log.warn("{}", message));
         List<Application> applications = wanted.announced().stream()
                 .map(one -> placed.get(place(one)))
                 .filter(Objects::nonNull)

@@ -30,12 +30,17 @@ public record CertificateStatus(
         hosts = List.copyOf(hosts);
     }
 
-    /** What an operator should fix. */
+    /** What an operator should fix, or that the first order is on its way. */
     public Optional<String> problem() {
         if (sourceProblem != null && expiry != null) {
             return Optional.of(sourceProblem + "; the one in use " + expiry);
         }
         return Optional.ofNullable(sourceProblem == null ? expiry : sourceProblem);
+    }
+
+    /** What an operator should fix. */
+    public Optional<String> fault() {
+        return problem().filter(problem -> !problem.equals(BEING_ORDERED));
     }
 
     /** That it has expired, expires soon or is not valid yet. */

@@ -81,12 +81,22 @@ public final class ApplicationDirectory {
      * @param applications in the order of the file names, one for each endpoint
      * @param problems errors in files that were skipped
      * @param warnings warnings, one line each
+     * @param outdated the applications that go on with the last valid content of a broken file, by that file
      */
-    public record Reading(List<ApplicationConfig> applications, List<ConfigProblem> problems, List<String> warnings) {
+    public record Reading(
+            List<ApplicationConfig> applications,
+            List<ConfigProblem> problems,
+            List<String> warnings,
+            Map<String, List<String>> outdated) {
         public Reading {
             applications = List.copyOf(applications);
             problems = List.copyOf(problems);
             warnings = List.copyOf(warnings);
+            outdated = Map.copyOf(outdated);
+        }
+
+        public Reading(List<ApplicationConfig> applications, List<ConfigProblem> problems, List<String> warnings) {
+            this(applications, problems, warnings, Map.of());
         }
     }
 
@@ -275,7 +285,16 @@ public final class ApplicationDirectory {
         List<String> warnings = new ArrayList<>(listingNotes);
         List<ApplicationConfig> applications = new ArrayList<>();
         Map<String, List<Located>> byName = new HashMap<>();
+        Map<String, List<String>> outdated = new HashMap<>();
         for (FileReading reading : readings) {
+            if (!reading.problems().isEmpty() && !reading.applications().isEmpty()) {
+                outdated.put(
+                        reading.file().toString(),
+                        reading.applications().stream()
+                                .map(one -> one.application().name())
+                                .distinct()
+                                .toList());
+            }
             problems.addAll(reading.problems());
             warnings.addAll(reading.warnings());
             for (Located located : reading.applications()) {
@@ -289,7 +308,8 @@ public final class ApplicationDirectory {
         return new Reading(
                 applications,
                 ProblemList.shortened(problems),
-                warnings.subList(0, Math.min(warnings.size(), MAX_NOTES)));
+                warnings.subList(0, Math.min(warnings.size(), MAX_NOTES)),
+                outdated);
     }
 
     /** Reads {@code ca} files with less detailed error messages. */

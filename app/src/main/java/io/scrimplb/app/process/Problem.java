@@ -103,6 +103,10 @@ public record Problem(
         return new Problem(subject, otherMessage, since, severity, summary, condition, endpoint);
     }
 
+    public Problem about(Subject other) {
+        return new Problem(other, message, since, severity, summary, condition, endpoint);
+    }
+
     Problem seenAt(Instant first) {
         return new Problem(subject, message, first, severity, summary, condition, endpoint);
     }

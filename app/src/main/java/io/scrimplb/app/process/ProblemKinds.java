@@ -34,7 +34,7 @@ final class ProblemKinds {
             case "tunnel of" -> "The tunnel of " + name + " does not work";
             case "tunnel to" -> "The tunnel from " + machine + " to " + name + " does not work";
             case "listener", "port" -> "Port " + name + " on " + machine + " has a problem";
-            case "application-config-dir" ->
+            case Subject.APPLICATION_FILE ->
                 "A file in apps.d on " + machine + (error ? " is broken" : " needs attention");
             case "docker" -> "A container on " + machine + " is not served";
             case "scrimp add", "the configuration file or --app" -> "An application on " + machine + " is not served";

@@ -9,6 +9,9 @@ package io.scrimplb.app.process;
 public record Subject(String kind, String name) {
     public static final String APPLICATION = "application";
 
+    /** A file in {@code application-config-dir}. The name is that of an application that goes on with its last valid content, or empty. */
+    public static final String APPLICATION_FILE = "application-config-dir";
+
     public static Subject application(String name) {
         return new Subject(APPLICATION, name);
     }

@@ -21,6 +21,9 @@ public final class EndpointProblems {
     /** How the cause for an endpoint begins that cannot be reached. */
     public static final String UNREACHABLE = EjectionReason.UNREACHABLE.description();
 
+    /** The same for one whose application listens on another address. */
+    public static final String ELSEWHERE = UNREACHABLE + " at ";
+
     private static final String START = "start the application, or correct its port";
 
     private EndpointProblems() {}
@@ -62,7 +65,7 @@ public final class EndpointProblems {
     public static String cause(PortWatch.Silence silence, InetSocketAddress address, boolean here) {
         String host = address.getAddress().getHostAddress();
         if (silence.instead().isPresent()) {
-            return UNREACHABLE + " at " + host + ", because the application listens only on "
+            return ELSEWHERE + host + ", because the application listens only on "
                     + silence.instead().get().getHostAddress() + ": let it listen on " + host + " too";
         }
         if (here || PortWatch.isLocal(address.getAddress())) {

@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.doctor;
 import io.scrimplb.app.process.ConnectProbe;
 import io.scrimplb.app.process.ConnectProbe.Result;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -17,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Looks for endpoints that accept no connection, and are not on the list of problems yet. Stateless. */
 final class EndpointCheck {
@@ -56,10 +58,7 @@ final class EndpointCheck {
                     continue;
                 }
                 if (isWanted(endpoint) && TunnelAddress.is(address.getAddress())) {
-                    // No socket leads there, so it counts what the proxy has found.
-                    results.put(
-                            endpoint.address(),
-                            endpoint.facts().containsKey(EndpointFact.EJECTED) ? Result.REFUSED : Result.OPEN);
+                    results.put(endpoint.address(), Result.OPEN);
                 } else if (isWanted(endpoint) && tried.size() < MAX_ENDPOINTS) {
                     tried.put(address, endpoint.address());
                 }
@@ -89,6 +88,17 @@ final class EndpointCheck {
         return findings;
     }
 
+    /** Null if it was not tried. No socket leads into a tunnel, so there it counts what the proxy has found for this application. */
+    private static @Nullable Result result(EndpointStatus endpoint, Map<String, Result> results) {
+        Result found = results.get(endpoint.address());
+        return found != null
+                        && !endpoint.isHeld()
+                        && EndpointLabels.isInternal(endpoint.address())
+                        && endpoint.facts().containsKey(EndpointFact.EJECTED)
+                ? Result.REFUSED
+                : found;
+    }
+
     /** Whether it is in service. */
     private static boolean isWanted(EndpointStatus endpoint) {
         return !endpoint.facts().containsKey(EndpointFact.DRAINING)
@@ -100,7 +110,7 @@ final class EndpointCheck {
             List<ApplicationStatus> applications, Map<String, Result> results, EnumSet<Result> wanted) {
         return applications.stream()
                 .filter(application -> application.endpoints().stream()
-                        .map(endpoint -> results.get(endpoint.address()))
+                        .map(endpoint -> result(endpoint, results))
                         .anyMatch(result -> result != null && wanted.contains(result)))
                 .count();
     }
@@ -112,8 +122,8 @@ final class EndpointCheck {
             return;
         }
         for (EndpointStatus endpoint : application.endpoints()) {
-            Result result = results.getOrDefault(endpoint.address(), Result.OPEN);
-            if (result != Result.OPEN && isWanted(endpoint)) {
+            Result result = result(endpoint, results);
+            if (result != null && result != Result.OPEN && isWanted(endpoint)) {
                 to.add(Diagnosis.fault(
                         NAME,
                         name + " " + result.text() + " at " + endpoint.label() + ": " + remedy(endpoint, result)));

@@ -260,7 +260,7 @@ public final class LocalReport {
             certificate.hosts().forEach(hosts::add);
             put(entry, "not-before", certificate.notBefore());
             put(entry, "not-after", certificate.notAfter());
-            certificate.problem().ifPresent(problem -> entry.put("problem", problem));
+            certificate.fault().ifPresent(problem -> entry.put("problem", problem));
         }
         return entries;
     }

@@ -206,10 +206,10 @@ final class StatusChanges {
                 events.add(ClusterEvent.info(
                         "certificate-renewed", object, "is new and valid until " + certificate.notAfter()));
             }
-            boolean failed = was != null && was.problem().isPresent();
-            if (certificate.problem().isPresent() && !failed) {
+            boolean failed = was != null && was.fault().isPresent();
+            if (certificate.fault().isPresent() && !failed) {
                 events.add(ClusterEvent.warning(
-                        "certificate-failing", object, certificate.problem().get()));
+                        "certificate-failing", object, certificate.fault().get()));
             }
         }
     }

@@ -31,8 +31,19 @@ final class ApplicationProblems {
     /** One that vanishes this close to its time was forgotten, and not removed. */
     private static final Duration NEAR = Duration.ofSeconds(30);
 
-    /** @param machine that has offered it last; empty if that is not known */
-    private record Lost(String machine, String tenant, Instant forgottenAt) {}
+    /**
+     * The names of machines.
+     *
+     * @param present those in the cluster
+     * @param absent the invited ones that are away and not revoked
+     */
+    record Machines(Set<String> present, Set<String> absent) {}
+
+    /**
+     * @param machine that has offered it last; empty if that is not known
+     * @param invited whether that machine was among the absent ones. When it no longer is, it has returned or was revoked
+     */
+    private record Lost(String machine, String tenant, Instant forgottenAt, boolean invited) {}
 
     private final Map<String, Lost> lost = new HashMap<>();
     private List<ApplicationStatus> last = List.of();
@@ -42,9 +53,8 @@ final class ApplicationProblems {
      * The problems of one application.
      *
      * @param listed what other parts say about it. One of them may be why it is down
-     * @param present names of the machines in the cluster
      */
-    List<Problem> of(ApplicationStatus application, List<Judged> endpoints, List<Problem> listed, Set<String> present) {
+    List<Problem> of(ApplicationStatus application, List<Judged> endpoints, List<Problem> listed, Machines machines) {
         String name = application.name();
         if (!endpoints.isEmpty() && !lost.isEmpty()) {
             lost.remove(name);
@@ -94,15 +104,18 @@ final class ApplicationProblems {
                             .map(one -> one.endpoint().label() + " " + one.cause())
                             .collect(Collectors.joining(". "))));
         } else if (endpoints.isEmpty()) {
-            String machine =
-                    Optional.ofNullable(lost.get(name)).map(Lost::machine).orElseGet(() -> lastMachine(name));
-            lost.put(
-                    name,
-                    new Lost(
-                            machine,
-                            application.tenant(),
-                            Objects.requireNonNullElse(application.forgottenAt(), Instant.MAX.minus(MISSED_FOR))));
-            found.add(down(name, withoutEndpoint(machine, present)));
+            Lost before = lost.get(name);
+            String machine = before == null ? lastMachine(name) : before.machine();
+            Lost missed = new Lost(
+                    machine,
+                    application.tenant(),
+                    Objects.requireNonNullElse(application.forgottenAt(), Instant.MAX.minus(MISSED_FOR)),
+                    machines.absent().contains(machine)
+                            || (before != null
+                                    && before.invited()
+                                    && !machines.present().contains(machine)));
+            lost.put(name, missed);
+            found.add(down(name, withoutEndpoint(missed, machines)));
         } else {
             endpoints.stream()
                     .map(Judged::endpoint)
@@ -129,15 +142,23 @@ final class ApplicationProblems {
         return new Problem(Subject.application(name), why).called(Problem.DOWN, name + " is down");
     }
 
-    private static String withoutEndpoint(String machine, Set<String> present) {
+    private static String withoutEndpoint(Lost lost, Machines machines) {
+        String machine = lost.machine();
+        if (lost.invited() && !machines.absent().contains(machine)) {
+            return "its machine " + machine
+                    + " was revoked: offer it on another machine; otherwise this ends within ten minutes";
+        }
         if (machine.isEmpty()) {
             return "nobody offers an endpoint for it: unless another problem says why, start its container or its backend, or announce it again";
         }
-        return present.contains(machine)
+        return machines.present().contains(machine)
                 ? machine + " offers no endpoint for it: start its container, unless another problem of " + machine
                         + " says why; if that machine no longer has it, this ends within ten minutes"
                 : "its machine " + machine
-                        + " is away: check that it runs, and start Scrimp there; if it is gone for good, this ends after a day";
+                        + " is away: check that it runs, and start Scrimp there; if it is gone for good, "
+                        + (machines.absent().contains(machine)
+                                ? "run 'scrimp revoke " + machine + "'"
+                                : "this ends after a day");
     }
 
     private static void versions(ApplicationStatus application, List<Problem> to) {
@@ -182,7 +203,7 @@ final class ApplicationProblems {
      *
      * @param forgotten gets the tenant and the problem of each application that has lost its machine, and is not among these any more
      */
-    void finish(List<ApplicationStatus> all, Set<String> present, Instant now, BiConsumer<String, Problem> forgotten) {
+    void finish(List<ApplicationStatus> all, Machines machines, Instant now, BiConsumer<String, Problem> forgotten) {
         last = all;
         lastMachines = null;
         if (lost.isEmpty()) {
@@ -192,12 +213,13 @@ final class ApplicationProblems {
         all.forEach(application -> missing.remove(application.name()));
         missing.forEach((name, one) -> {
             if (one.machine().isEmpty()
-                    || present.contains(one.machine())
+                    || machines.present().contains(one.machine())
+                    || (one.invited() && !machines.absent().contains(one.machine()))
                     || now.isBefore(one.forgottenAt().minus(NEAR))
                     || now.isAfter(one.forgottenAt().plus(MISSED_FOR))) {
                 lost.remove(name);
             } else {
-                forgotten.accept(one.tenant(), down(name, withoutEndpoint(one.machine(), present)));
+                forgotten.accept(one.tenant(), down(name, withoutEndpoint(one, machines)));
             }
         });
     }

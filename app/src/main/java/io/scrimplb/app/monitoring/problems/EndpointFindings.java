@@ -3,8 +3,10 @@ package io.scrimplb.app.monitoring.problems;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -30,6 +32,8 @@ final class EndpointFindings {
     /** The entries that are about an application which their member offers, with the handle of that member. */
     private final Set<Map.Entry<String, MemberProblems.Entry>> placed = new HashSet<>();
 
+    private final List<ApplicationStatus> applications;
+
     /**
      * An endpoint with what is known against it.
      *
@@ -45,11 +49,13 @@ final class EndpointFindings {
      */
     EndpointFindings(
             List<MemberStatus> all,
+            List<ApplicationStatus> applications,
             ReportedProblems reported,
             Map<String, String> ofProxy,
             Function<EndpointStatus, Optional<String>> ofWatch,
             Map<String, Instant> before) {
         this.before = before;
+        this.applications = applications;
         this.reported = reported;
         this.ofProxy = ofProxy;
         this.ofWatch = ofWatch;
@@ -82,7 +88,10 @@ final class EndpointFindings {
         }
         boolean unfit = endpoint.facts().containsKey(EndpointFact.EJECTED)
                 || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
-        // The member knows best.
+        // The member knows best. But behind a NAT it would not help to listen on the other address.
+        if (member != null && silent.startsWith(EndpointProblems.ELSEWHERE)) {
+            silent = reported.nat(member).orElse(silent);
+        }
         if (!silent.isEmpty()) {
             return new Judged(unfit ? named : silent(application, named), silent, notes);
         }
@@ -128,6 +137,28 @@ final class EndpointFindings {
         return reported.of(member).problems().stream()
                 .filter(entry -> entry.endpoint().isEmpty() && !placed.contains(Map.entry(member.handle(), entry)))
                 .toList();
+    }
+
+    /**
+     * Makes a broken file a problem of its application, so that this does not look fine. The member has to offer that application, and to
+     * be the operator's.
+     *
+     * @param said the subject that the member has given it
+     */
+    Problem placeFile(MemberStatus member, Subject said, Problem problem) {
+        Claims claims = member.claims();
+        boolean offered = said.kind().equals(Subject.APPLICATION_FILE)
+                && !said.name().isEmpty()
+                && (member.self() || (claims != null && claims.isOperator()))
+                && applications.stream()
+                        .filter(one -> one.name().equals(said.name()))
+                        .flatMap(one -> one.endpoints().stream())
+                        .anyMatch(one -> one.member().equals(member.handle()));
+        // Two machines may have the same mistake.
+        return offered
+                ? problem.about(Subject.application(said.name()))
+                        .called(problem.condition() + ' ' + member.host(), problem.summary())
+                : problem;
     }
 
     /** Whether a problem of this load balancer's own machine has come with its report too. */

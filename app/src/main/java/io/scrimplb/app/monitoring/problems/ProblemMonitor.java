@@ -49,6 +49,7 @@ public final class ProblemMonitor {
      * @param applications with the conditions of the proxy
      * @param causes as {@link EndpointProblems#causes}
      * @param listed the problems of all features
+     * @param absent names of the invited machines that are away and not revoked
      */
     public record State(
             List<MemberStatus> members,
@@ -56,7 +57,8 @@ public final class ProblemMonitor {
             List<CertificateStatus> certificates,
             Map<String, String> causes,
             List<Problem> listed,
-            SharedConfig shared) {}
+            SharedConfig shared,
+            Set<String> absent) {}
 
     private final ReportedProblems reported;
     private final HighErrorRate errorRate;
@@ -96,7 +98,12 @@ public final class ProblemMonitor {
         Set<String> watched = new HashSet<>();
         Set<String> tried = new HashSet<>();
         EndpointFindings findings = new EndpointFindings(
-                state.members(), reported, state.causes(), endpoint -> watch(endpoint, watched, tried), silentSince);
+                state.members(),
+                state.applications(),
+                reported,
+                state.causes(),
+                endpoint -> watch(endpoint, watched, tried),
+                silentSince);
         Map<String, List<Judged>> endpoints = new HashMap<>();
         List<ApplicationStatus> judged = new ArrayList<>();
         for (ApplicationStatus application : state.applications()) {
@@ -116,6 +123,7 @@ public final class ProblemMonitor {
 
         Optional<MemberStatus> self =
                 state.members().stream().filter(MemberStatus::self).findFirst();
+        String machine = self.map(MemberStatus::host).orElse("this load balancer");
         List<Problem> all = new ArrayList<>();
         Map<String, List<Problem>> byApplication = new HashMap<>();
         for (Problem problem : state.listed()) {
@@ -129,7 +137,8 @@ public final class ProblemMonitor {
                         .computeIfAbsent(subject.name(), name -> new ArrayList<>())
                         .add(problem);
             } else {
-                all.add(problem);
+                all.add(self.map(own -> findings.placeFile(own, subject, problem.on(machine)))
+                        .orElse(problem));
             }
         }
         state.certificates()
@@ -140,7 +149,6 @@ public final class ProblemMonitor {
         ofApplications(state, judged, endpoints, byApplication, now, quota);
         all.addAll(quota.problems());
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
-        String machine = self.map(MemberStatus::host).orElse("this load balancer");
         Map<String, String> names = all.isEmpty()
                 ? Map.of()
                 : state.members().stream()
@@ -187,7 +195,13 @@ public final class ProblemMonitor {
                                 .called(Problem.AWAY, name + " does not answer"));
             }
             if (backend) {
-                findings.rest(member).forEach(entry -> to.add(tenant, ReportedProblems.ofMachine(member, entry)));
+                findings.rest(member)
+                        .forEach(entry -> to.add(
+                                tenant,
+                                findings.placeFile(
+                                        member,
+                                        new Subject(entry.kind(), entry.name()),
+                                        ReportedProblems.ofMachine(member, entry))));
             }
         }
     }
@@ -203,6 +217,7 @@ public final class ProblemMonitor {
                 .filter(member -> member.condition() != MemberStatus.Condition.AWAY)
                 .map(MemberStatus::host)
                 .collect(Collectors.toSet());
+        var machines = new ApplicationProblems.Machines(present, state.absent());
         Set<String> down = new HashSet<>();
         for (ApplicationStatus application : judged) {
             String name = application.name();
@@ -210,14 +225,14 @@ public final class ProblemMonitor {
                     application,
                     endpoints.getOrDefault(name, List.of()),
                     listed.getOrDefault(name, List.of()),
-                    present)) {
+                    machines)) {
                 to.add(application.tenant(), problem);
                 if (problem.state().equals(Problem.DOWN)) {
                     down.add(name);
                 }
             }
         }
-        applications.finish(judged, present, now, to::add);
+        applications.finish(judged, machines, now, to::add);
         errorRate.find(
                 judged, down, System.nanoTime(), (application, problem) -> to.add(application.tenant(), problem));
     }
@@ -233,8 +248,7 @@ public final class ProblemMonitor {
                 ? ": put a valid certificate into that file, which is read again by itself"
                 : "";
         return certificate
-                .problem()
-                .filter(problem -> !problem.equals(CertificateStatus.BEING_ORDERED))
+                .fault()
                 .map(problem -> new Problem(new Subject("certificate", certificate.name()), problem + cure)
                         .as(valid ? Problem.Severity.WARNING : Problem.Severity.ERROR)
                         .called(

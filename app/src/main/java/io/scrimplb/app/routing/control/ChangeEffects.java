@@ -237,7 +237,10 @@ public final class ChangeEffects {
     private Map<String, String> values(ApplicationDefaults defaults, String application) {
         Map<String, String> values = new LinkedHashMap<>();
         for (EffectiveValue value : defaults.values(application, own(application), ValueOrigin.DEFAULT)) {
-            values.put(value.path(), value.text());
+            // A new filter brings keys that it does not set.
+            if (!value.text().equals(EffectiveValue.NOT_SET)) {
+                values.put(value.path(), value.text());
+            }
         }
         return values;
     }
@@ -264,7 +267,8 @@ public final class ChangeEffects {
         if (!filters.equals(filters(before, application, own(application)))) {
             checkLogins(object, filters, List.of());
             if (old.equals(now)) {
-                changes.add(object + ": a value of its filters changes that is not shown, such as a password");
+                changes.add(
+                        object + ": a value of its filters changes that is not shown, such as a password or a header");
             }
         }
         Set<String> paths = new TreeSet<>(old.keySet());

@@ -161,6 +161,15 @@ final class ApplicationTable {
         limitRemembered(now);
     }
 
+    /** Forgets an application at once if nobody offers it. */
+    void forgetIfOnlyRemembered(String name, Instant now) {
+        RegisteredApplication application = applications.get(name);
+        if (application != null && application.isOnlyRemembered()) {
+            application.forget(now);
+            removeIfGone(application);
+        }
+    }
+
     /** Removes offers, and at once forgets the applications that are left without any. */
     void withoutRemembering(Runnable removal, Instant now) {
         List<RegisteredApplication> served = applications.values().stream()

@@ -180,7 +180,7 @@ final class OfferValidator {
         for (InetSocketAddress address : new LinkedHashSet<>(application.addresses())) {
             if (address.isUnresolved()) {
                 refusals.add("static-backends: " + printable(address.getHostString())
-                        + " could not be resolved; that endpoint is left out");
+                        + " could not be resolved; that endpoint is left out: correct the address, or the name server");
             } else {
                 endpoints.add(address);
             }

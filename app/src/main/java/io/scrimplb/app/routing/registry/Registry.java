@@ -310,7 +310,15 @@ public final class Registry {
                     leases.forEach(id -> leaseEnded(id, true));
                 },
                 clock.instant());
-        gone.forEach(known -> known.announcement = Announcement.NONE);
+        for (RegisteredMember known : gone) {
+            // The offers of a tunnel have ended before. A tenant could have announced the names of others.
+            Claims claims = known.claims();
+            Announcement last = known.announcement;
+            if (claims != null && claims.isOperator() && last != null) {
+                last.applications().forEach(one -> applications.forgetIfOnlyRemembered(one.name(), clock.instant()));
+            }
+            known.announcement = Announcement.NONE;
+        }
         endpoints.removeAll(applications.allEndpoints());
         stale = true;
         return endpoints;

@@ -230,8 +230,17 @@ public final class LoadBalancer implements RunningRole {
         var tunnels = new TunnelledBackends(proxy, control);
         var own = new OwnApplications(loaded, cluster, control, proxy, admin, files, metrics);
         this.hosted = own.hosted();
+        var credentialProblems = new CredentialProblems(
+                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock);
         this.status = new LoadBalancerStatus(
-                certificates, control, proxy, config, listen, hosted.announcer()::announcement, this::readable);
+                certificates,
+                control,
+                proxy,
+                config,
+                listen,
+                hosted.announcer()::announcement,
+                credentialProblems::absent,
+                this::readable);
         var leases = new LeaseService(
                 control,
                 proxy.healthChecks(),
@@ -313,8 +322,7 @@ public final class LoadBalancer implements RunningRole {
         var records = new Monitoring.Records(requestLogs, events, changes, files, replacing);
         all.addAll(monitoring.features(peers, records, access, conditions, clock));
         all.addAll(List.of(auth, console, dns, virtualIp, orchestrator, routing, acme, status));
-        all.add(new CredentialProblems(
-                access.directory(), () -> cluster.membership().flatMap(Membership::trust), clock));
+        all.add(credentialProblems);
         all.add(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);

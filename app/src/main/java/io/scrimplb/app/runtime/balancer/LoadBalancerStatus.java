@@ -22,6 +22,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +45,7 @@ final class LoadBalancerStatus implements Feature {
     private final ActiveConfig config;
     private final ListenDefaults listen;
     private final Supplier<Announcement> own;
+    private final Supplier<Set<String>> absent;
     private final boolean secured;
     private final ReportedProblems reported = new ReportedProblems();
     private final ProblemMonitor problems;
@@ -53,6 +55,7 @@ final class LoadBalancerStatus implements Feature {
 
     /**
      * @param own what this load balancer offers itself
+     * @param absent see {@link ProblemMonitor.State}
      * @param readable replaces the addresses in a text that mean nothing to people
      */
     LoadBalancerStatus(
@@ -62,6 +65,7 @@ final class LoadBalancerStatus implements Feature {
             ActiveConfig config,
             ListenDefaults listen,
             Supplier<Announcement> own,
+            Supplier<Set<String>> absent,
             UnaryOperator<String> readable) {
         this.certificates = certificates;
         this.control = control;
@@ -69,6 +73,7 @@ final class LoadBalancerStatus implements Feature {
         this.config = config;
         this.listen = listen;
         this.own = own;
+        this.absent = absent;
         this.secured = config.loaded().config().cluster().secured();
         this.problems = new ProblemMonitor(reported, new HighErrorRate(proxy.traffic()), readable);
     }
@@ -112,7 +117,8 @@ final class LoadBalancerStatus implements Feature {
                         served,
                         EndpointProblems.causes(proxy),
                         listed.get(),
-                        config.shared()),
+                        config.shared(),
+                        absent.get()),
                 Instant.now());
         latestNanos = System.nanoTime();
         latest = new AdminStatus(

@@ -14,7 +14,9 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /** Lists machines that cannot join, invited ones that stay away, and tokens that end soon. Thread-safe. */
 public final class CredentialProblems implements Feature {
@@ -56,6 +58,11 @@ public final class CredentialProblems implements Feature {
                 .filter(one -> one.since().plus(AWAY_AFTER).isBefore(clock.instant()))
                 .toList());
         context.addProblems(ending);
+    }
+
+    /** The names of the invited machines that are away, and not revoked. */
+    public Set<String> absent() {
+        return away.get().stream().map(one -> one.subject().name()).collect(Collectors.toSet());
     }
 
     /** Its subject is the credential, which it has proved. Its name is only what it says. */

@@ -89,7 +89,9 @@ function Place({ values, field, machines }) {
       <label><input type="radio" name="place" value=${place} checked=${place === values.place} onChange=${() => field('place').onChange(place)} />
         <span><strong>${text}</strong><small>${more}</small></span></label>`)}
     </fieldset>
-    ${!shared.session.owner && html`<p class="dim">To add a port of this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
+    ${!shared.site.secured && !shared.session.owner && html`
+      <p class="dim">This cluster has no secret, so nobody can log in. For a port of this machine, enter an address such as 127.0.0.1:3000.</p>`}
+    ${shared.site.secured && !shared.session.owner && html`<p class="dim">To add a port of this machine or a new machine, log in with the link that <code>scrimp console</code> prints.</p>`}`;
 }
 
 function Route({ values, field, isNew }) {

@@ -59,7 +59,7 @@ function Help({ problem }) {
 
 export const Problems = ({ problems }) => html`
   <ul class="problems">${problems.map(problem => html`
-    <li key=${problem.object + problem.summary}>
+    <li key=${problem.object + problem.summary + problem.since}>
       ${named(problem.severity, problem.summary, html`<p>${sentence(problem.message)}</p><${Help} problem=${problem} />`)}
     </li>`)}
   </ul>`;

@@ -80,15 +80,19 @@ export function flagFields(flag) {
   const [first, ...routes] = flag.slice(flag.indexOf('=') + 1).split(',');
   const [, target, protocol = 'http', listenPort = ''] = /^(\/.*?|unix:.*?|[^/]*?)(?:(?<=^[^/]*)\/(\w+))?(?:@(\d+))?$/.exec(first);
   const distinct = pattern => [...new Set(routes.map(route => route.replace(pattern, '')).filter(Boolean))].join(', ');
-  return { target, protocol, listenPort, domains: distinct(/\/.*/), path: distinct(/^[^/]*/) };
+  const domains = distinct(/\/.*/), path = distinct(/^[^/]*/);
+  return { target, protocol, listenPort, domains, path, written: { domains, path, protocol, routes } };
 }
 
 const domainsOf = values => values.protocol === 'tcp' && values.place !== 'redirect' ? [] : words(values.domains);
 const pathsOf = values => speaksHttp(values) ? words(values.path).map(path => path.startsWith('/') ? path : `/${path}`) : [];
 
 export function flagOf(values) {
-  const { name, protocol, listenPort } = values, domains = domainsOf(values), paths = pathsOf(values);
-  const routes = (domains.length || !paths.length ? domains : ['']).flatMap(domain => (paths.length ? paths : ['']).map(path => domain + path));
+  const { name, protocol, listenPort, written } = values, domains = domainsOf(values), paths = pathsOf(values);
+  // The fields give each domain each path. A command may have paired them otherwise.
+  const untouched = written && ['domains', 'path', 'protocol'].every(key => written[key] === values[key]);
+  const routes = untouched ? written.routes
+    : (domains.length || !paths.length ? domains : ['']).flatMap(domain => (paths.length ? paths : ['']).map(path => domain + path));
   return [`${name}=${values.target.trim()}${protocol === 'http' ? '' : `/${protocol}`}${listenPort && `@${listenPort}`}`, ...routes].join(',');
 }
 

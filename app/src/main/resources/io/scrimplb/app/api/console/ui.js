@@ -52,7 +52,7 @@ export function useResource(path, pause, version) {
   const [state, setState] = useState({});
   useEffect(() => {
     if (!path) return undefined;
-    let turn = 0, timer;
+    let turn = 0, failures = 0, timer;
     async function poll() {
       const mine = ++turn;
       clearTimeout(timer);
@@ -60,7 +60,8 @@ export function useResource(path, pause, version) {
       const { data, error } = await read(path).then(answer => ({ data: answer }), failure => ({ error: failure }));
       if (mine !== turn) return;
       setState(last => error ? { data: last.data, error, since: last.since ?? Date.now() } : { data });
-      timer = setTimeout(poll, error ? 3000 : pause.call ? pause(data) : pause);
+      // What was added a moment ago may not be listed yet.
+      timer = setTimeout(poll, error ? Math.min(3000, 500 * ++failures) : pause.call ? pause(data) : pause);
     }
     poll();
     addEventListener('refresh', poll);

@@ -5,12 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -36,6 +39,26 @@ class EndpointCheckTest {
                     .extracting(Diagnosis::level)
                     .containsExactly(Level.OK);
         }
+    }
+
+    @Test
+    void anEjectionBehindATunnelSaysNothingAboutAnotherApplicationAtThatPort() {
+        String address = "[100:0:0:0:1:2:3:4]:3000";
+        var ejected = new EndpointStatus(
+                "host",
+                address,
+                100,
+                null,
+                false,
+                0,
+                Map.of(EndpointFact.EJECTED, Instant.EPOCH),
+                "",
+                new EndpointStatus.Origin("web1", ""));
+        var shop = new ApplicationStatus("shop", "https", List.of(), List.of(ejected), null);
+
+        assertThat(EndpointCheck.run(List.of(application("blog", address), shop), Set.of("shop")))
+                .extracting(Diagnosis::message)
+                .containsExactly("1 of 2 accept connections");
     }
 
     @Test

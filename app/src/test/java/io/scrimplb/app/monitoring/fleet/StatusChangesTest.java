@@ -2,6 +2,8 @@ package io.scrimplb.app.monitoring.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.certificates.CertificateSource;
+import io.scrimplb.app.certificates.CertificateStatus;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
@@ -27,6 +29,7 @@ final class StatusChangesTest {
         final List<MemberStatus> members = new ArrayList<>();
         final List<ApplicationStatus> applications = new ArrayList<>();
         final List<Problem> problems = new ArrayList<>();
+        final List<CertificateStatus> certificates = new ArrayList<>();
 
         Look member(String name, Condition condition) {
             members.add(new MemberStatus(name, name, name, Role.BACKEND, name + ":9999", condition, false, null));
@@ -59,9 +62,14 @@ final class StatusChangesTest {
             return this;
         }
 
+        Look withoutCertificate(String why) {
+            certificates.add(new CertificateStatus("a.test", CertificateSource.ACME, List.of(), null, null, why, null));
+            return this;
+        }
+
         AdminStatus status() {
             return new AdminStatus(
-                    "1", "lb", Duration.ZERO, true, 1, members, applications, List.of(), List.of(), problems);
+                    "1", "lb", Duration.ZERO, true, 1, members, applications, List.of(), certificates, problems);
         }
     }
 
@@ -128,6 +136,15 @@ final class StatusChangesTest {
         assertThat(events.get(0).kind()).isEqualTo("endpoint-draining");
         assertThat(events.get(0).severity()).isEqualTo(ClusterEvent.Severity.INFO);
         assertThat(events.get(1).severity()).as("clients get errors").isEqualTo(ClusterEvent.Severity.ERROR);
+    }
+
+    @Test
+    void anOrderOfACertificateIsToldOnlyWhenItFails() {
+        Look ordered = new Look().withoutCertificate(CertificateStatus.BEING_ORDERED);
+
+        assertThat(changes(new Look(), ordered)).isEmpty();
+        assertThat(changes(ordered, new Look().withoutCertificate("was refused")))
+                .containsExactly("certificate-failing, certificate a.test: was refused");
     }
 
     @Test

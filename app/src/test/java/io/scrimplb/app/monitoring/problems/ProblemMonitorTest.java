@@ -25,8 +25,10 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -39,6 +41,7 @@ final class ProblemMonitorTest {
     private final List<MemberStatus> members = new ArrayList<>();
     private final List<ApplicationStatus> applications = new ArrayList<>();
     private final Map<String, String> causes = new HashMap<>();
+    private final Set<String> absent = new HashSet<>();
     private SharedConfig shared = SharedConfig.EMPTY;
     private Instant now = Instant.parse("2026-05-01T12:00:00Z");
 
@@ -77,7 +80,8 @@ final class ProblemMonitorTest {
 
     private ProblemMonitor.Result judge() {
         return monitor.judge(
-                new ProblemMonitor.State(members, List.copyOf(applications), List.of(), causes, List.of(), shared),
+                new ProblemMonitor.State(
+                        members, List.copyOf(applications), List.of(), causes, List.of(), shared, absent),
                 now);
     }
 
@@ -112,6 +116,17 @@ final class ProblemMonitorTest {
     }
 
     @Test
+    void behindANatAnApplicationIsNotToldToListenElsewhere() {
+        Member web = join("a", Claims.UNLIMITED, "203.0.113.7");
+        offer("blog", "a", 1, Map.of());
+        report(
+                web,
+                new Entry("application", "blog", "1", true, EndpointProblems.ELSEWHERE + "192.168.1.10: listen there"));
+
+        assertThat(sentences()).singleElement().asString().contains("NAT", "set tunnel to auto");
+    }
+
+    @Test
     void sleepAndMaintenanceAreWantedButTheLastEndpointOutOfServiceIsNot() {
         Member web = join("a", Claims.UNLIMITED, "192.168.1.10");
         offer("blog", "a", 1, Map.of(EndpointFact.SLEEPING, now));
@@ -140,6 +155,53 @@ final class ProblemMonitorTest {
         assertThat(sentences()).singleElement().asString().startsWith("blog is down");
         now = forgotten.plus(Duration.ofHours(25));
         assertThat(sentences()).isEmpty();
+    }
+
+    @Test
+    void revokingAMachineThatIsGoneEndsTheProblemsOfItsApplications() {
+        offer("blog", "a", 1, Map.of());
+        assertThat(sentences()).isEmpty();
+        absent.add("web1");
+        applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
+        assertThat(sentences()).hasSize(1);
+        applications.clear();
+        assertThat(sentences()).singleElement().asString().endsWith("run 'scrimp revoke web1'");
+
+        absent.clear();
+
+        assertThat(sentences()).isEmpty();
+    }
+
+    @Test
+    void anApplicationThatOutlastsItsRevokedMachineSaysSo() {
+        offer("blog", "a", 1, Map.of());
+        assertThat(sentences()).isEmpty();
+        absent.add("web1");
+        applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
+        assertThat(sentences()).hasSize(1);
+
+        absent.clear();
+
+        assertThat(sentences()).singleElement().asString().contains("web1 was revoked");
+        applications.clear();
+        assertThat(sentences()).isEmpty();
+    }
+
+    @Test
+    void aBrokenFileIsAProblemOfTheApplicationThatItsMachineOffers() {
+        Member web = join("a", Claims.UNLIMITED, "192.168.1.10");
+        offer("blog", "a", 1, Map.of());
+        offer("shop", "b", 2, Map.of());
+        report(
+                web,
+                new Entry("application-config-dir", "blog", "", true, "allow: unknown key"),
+                new Entry("application-config-dir", "shop", "", true, "is no YAML"));
+
+        assertThat(judge().problems())
+                .map(problem -> problem.object() + ", " + problem.sentence())
+                .containsExactlyInAnyOrder(
+                        "application blog, A file in apps.d on web1 is broken: allow: unknown key",
+                        "backend web1, A file in apps.d on web1 is broken: is no YAML");
     }
 
     @Test

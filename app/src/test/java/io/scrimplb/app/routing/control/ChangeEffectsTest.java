@@ -121,7 +121,16 @@ final class ChangeEffectsTest {
         assertThat(effects(SharedConfig.EMPTY, first))
                 .containsExactly("blog: filters[0].auth.users.anna is ******** instead of (not set)");
         assertThat(effects(first, config("applications/blog", users.formatted("b".repeat(53)))))
-                .containsExactly("blog: a value of its filters changes that is not shown, such as a password");
+                .containsExactly(
+                        "blog: a value of its filters changes that is not shown, such as a password or a header");
+    }
+
+    @Test
+    void aNewHeaderIsAChange() {
+        assertThat(effects("applications/blog", "{'filters':[{'headers':{'response':{'set':{'X-A':'1'}}}}]}"))
+                .singleElement()
+                .asString()
+                .contains("header");
     }
 
     @Test
