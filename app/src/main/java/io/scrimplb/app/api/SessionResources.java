@@ -118,7 +118,7 @@ public final class SessionResources {
                     })
                     .exceptionallyCompose(SessionResources::refusal);
         };
-        return new Resource(method, path, access, limited);
+        return Resource.late(method, path, access, limited);
     }
 
     private boolean enter(Long client) {

@@ -24,14 +24,23 @@ public record Resource(String method, String path, Access access, Handler handle
 
     /** A handler that waits without a thread. It has to limit how many requests wait, and for how long. */
     @FunctionalInterface
-    public interface LateHandler extends Handler {
-        @Override
+    public interface LateHandler {
         CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException;
+    }
 
-        @Override
-        default Reply answer(AdminRequest request) throws IOException {
-            return answerLater(request).join();
-        }
+    /** A resource whose handler waits without a thread. */
+    public static Resource late(String method, String path, Access access, LateHandler late) {
+        return new Resource(method, path, access, new Handler() {
+            @Override
+            public Reply answer(AdminRequest request) throws IOException {
+                return late.answerLater(request).join();
+            }
+
+            @Override
+            public CompletableFuture<Reply> answerLater(AdminRequest request) throws IOException {
+                return late.answerLater(request);
+            }
+        });
     }
 
     /** Tells a client who it is. It is public, but a token counts if there is one. */

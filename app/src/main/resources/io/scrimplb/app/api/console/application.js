@@ -116,7 +116,7 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
     <div class="columns state">
       <${Summary} application=${application} />
       <${Totals} of=${total} unit=${isHttp(application) ? 'Requests' : 'Connections'}
-        more=${[total.availability != null && ['Available', availability(total.availability)]]} />
+        more=${[total.availability != null && ['Uptime', availability(total.availability)]]} />
     </div>
     <${Versions} application=${application} />
     ${!application.redirect && html`<${Endpoints} application=${application} />`}

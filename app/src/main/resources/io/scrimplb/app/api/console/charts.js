@@ -1,7 +1,7 @@
 // Bar charts. They show sums in place of rates, because a quiet application has a few requests an hour.
 import { withQuery } from './api.js';
 import { availability, bytes, clock, count, day, duration, exactClock, localTimes, plural, transfer } from './format.js';
-import { Card, Figures, html, Pending, Shared, SPANS, Switch, useContext, useResource, useState } from './ui.js';
+import { Card, Figures, html, Pending, Shared, Switch, useContext, useResource, useState } from './ui.js';
 
 const BARS = 45;
 
@@ -64,6 +64,11 @@ function intervals(history) {
   return all;
 }
 
+function barLength(history) {
+  const seconds = Math.ceil(history.requests.length / BARS) * history['step-seconds'];
+  return seconds < 120 ? plural(seconds, 'second') : seconds < 7200 ? plural(seconds / 60, 'minute') : plural(seconds / 3600, 'hour');
+}
+
 const failed = errors => errors >= 0.5 ? `, ${count(errors)} failed` : '';
 
 const MEASURES = {
@@ -85,12 +90,17 @@ export function TrafficCard({ application }) {
   const tools = html`<${Switch} name="Measure" value=${key} onChange=${setKey} options=${Object.entries(MEASURES).map(([one, { name }]) => [one, name])} />`;
   return html`
     <${Card} id="traffic" title="Traffic" tools=${tools}>
-      ${bars ? html`<${Chart} ...${measure} bars=${bars} caption="Last ${SPANS[span]}. ${measure.caption} A dot is an event." />`
+      ${bars ? html`<${Chart} ...${measure} bars=${bars} caption="Each bar is ${barLength(history.data)}. ${measure.caption} A dot is an event." />`
     : html`<${Pending} of=${history} />`}
     <//>`;
 }
 
-const level = share => share == null ? '' : share >= 0.999 ? 'ok' : share >= 0.95 ? 'warning' : 'error';
+/** A day is as good as the worse of its uptime and its share of good answers. */
+function level({ availability: up, requests, errors }) {
+  if (up == null) return '';
+  const failing = requests ? errors / requests : 0;
+  return up < 0.95 || failing > 0.2 ? 'error' : up < 0.999 || failing > 0.01 ? 'warning' : 'ok';
+}
 
 /** Transfer and availability of an application on each of the last 30 days. */
 export function UsageCard({ application }) {
@@ -100,7 +110,7 @@ export function UsageCard({ application }) {
   const known = days.filter(one => one.availability != null), month = days.filter(one => one.date.slice(0, 7) === days.at(-1).date.slice(0, 7));
   const name = one => day(`${one.date}T12:00`);
   const text = one => `${name(one)}: ${one.requests == null && one.availability == null ? 'nothing known'
-    : `${bytes(transfer(one))}, ${plural(one.requests ?? 0, 'request')}${one.availability == null ? '' : `, ${availability(one.availability)} available`}`}.`;
+    : `${bytes(transfer(one))}, ${plural(one.requests ?? 0, 'request')}${failed(one.errors)}${one.availability == null ? '' : `, ${availability(one.availability)} uptime`}`}.`;
   const worst = known.reduce((a, b) => b.availability < a.availability ? b : a, known[0]);
   return html`
     <${Card} id="usage" title="30 days">
@@ -108,8 +118,8 @@ export function UsageCard({ application }) {
     ['Sent this month', bytes(sum('bytes-out', month))]]} />
       <${Chart} bars=${days.map(one => ({ value: transfer(one), tick: name(one), text: text(one) }))} format=${bytes} least=${1000}
         caption="Transfer on each day (UTC)." />
-      <div class="uptime" aria-hidden="true">${days.map(one => html`<i class=${level(one.availability)} title=${text(one)} />`)}</div>
-      <p class="dim">${!worst ? 'Its availability is not known yet.' : worst.availability === 1 ? `Available without a break on ${plural(known.length, 'day')}.`
-    : `Availability on each day. The worst was ${name(worst)}, with ${availability(worst.availability)}.`}</p>
+      <div class="uptime" aria-hidden="true">${days.map(one => html`<i class=${level(one)} title=${text(one)} />`)}</div>
+      <p class="dim">${!worst ? 'Its availability is not known yet.' : `Availability on each day: ${worst.availability === 1 ? 'it was never down'
+    : `the lowest uptime was ${availability(worst.availability)}, on ${name(worst)}`}${sum('errors') ? `; ${plural(sum('errors'), 'request')} failed` : ''}.`}</p>
     <//>`;
 }

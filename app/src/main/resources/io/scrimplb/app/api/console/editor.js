@@ -99,7 +99,7 @@ function Route({ values, field, isNew }) {
     <div class="row">
       ${isNew && html`<${Field} label="Name" placeholder=${redirect ? 'www' : 'blog'} required ...${field('name')} />`}
       ${place === 'address' && html`<${Field} label="Address" placeholder="10.0.0.20:8080" hint="Several share the requests." required ...${field('target')} />`}
-      ${!isDocument(values) && html`<${Field} label="Port" placeholder="3000" hint="Where it listens. 127.0.0.1 is enough." required ...${field('target')} />`}
+      ${!isDocument(values) && html`<${Field} label="Port" placeholder="3000" hint="The port that your application listens on." required ...${field('target')} />`}
     </div>
     <div class="row">
       ${!raw && html`<${Field} label="Domains" placeholder=${redirect ? 'www.example.com' : 'blog.example.com'}
@@ -159,7 +159,7 @@ const Headers = ({ field }) => html`
     <${Rows} ...${field('headers')} name="header" blank=${{ kind: 'response set', name: '', value: '' }} fields=${(part, row) => html`
       <${Select} label="Change" options=${HEADER_KINDS} ...${part('kind')} />
       <${Field} label="Header" placeholder="X-Frame-Options" ...${part('name')} />
-      ${!row.kind.endsWith('remove') && html`<${Field} label="Value" placeholder="DENY" ...${part('value')} />`}`} />
+      ${!row.kind.endsWith('remove') && html`<${Field} label="Value" placeholder="such as DENY" ...${part('value')} />`}`} />
   </fieldset>`;
 
 const Health = ({ values, field }) => html`
@@ -257,7 +257,7 @@ function Command({ name, invitation, flag, domain, machines: before }) {
   const joined = useResource('machines', 2000).data?.machines.find(one => one.state !== 'away' && !before.some(known => known.id === one.id));
   const problems = application ? application.problems ?? [] : site.problems.filter(problem => problem.object === `application ${name}`);
   return html`
-    <${Card} id="paste" title="Run this on the machine of ${name}">
+    <${Card} id="paste" title="On the machine of ${name}">
       ${invitation ? html`
         <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`

@@ -72,7 +72,7 @@ function sentence({ event, objects }) {
   const named = names.length > NAMED + 1 ? `${names.slice(0, NAMED).join(', ')} and ${names.length - NAMED} others` : list(names);
   const message = names.length > 1 ? event.message.replace(/^has /, 'have ').replace(/^is /, 'are ') : event.message;
   const kind = event.object.startsWith('certificate ') ? `The certificate${names.length > 1 ? 's' : ''} of ` : '';
-  const rest = localTimes(machine(message)).replace(/^no longer: /, 'solved: ');
+  const rest = localTimes(machine(message)).replace(/^no longer: /, 'solved: ').replace(/^changed by local\b/, 'changed on the load balancer');
   return { named: kind + named, rest: PREDICATE.test(rest) ? ` ${rest}` : `: ${rest}` };
 }
 

@@ -27,10 +27,12 @@ export function whyNoInvitation({ session, site }) {
 
 /** The command with which a machine joins, with what it needs. */
 export const Invitation = ({ command, expires, hosts }) => html`
+  <p><strong>1. Install Scrimp LB there</strong>, as you did here. With only the jar, write <code>java -jar scrimp-proxy.jar</code> for <code>scrimp</code>.</p>
+  <p><strong>2. Paste this command.</strong></p>
   <${Copyable} id="command" label="the command" text=${command} />
   <p class="dim">
     It works once, until ${moment(expires)}, and is a secret until then. The machine has to reach ${hosts.join(' or ')}, and needs no open port
-    itself. Without the package, write <code>java -jar scrimp-proxy.jar</code> in place of <code>scrimp</code>.
+    itself.
   </p>`;
 
 /** Something that the page waits for. */
@@ -48,7 +50,6 @@ function AddMachine({ machines }) {
   return html`
     <${Card} id="add-machine" title="Add a machine" tools=${html`<a href="#/machines">${joined ? 'Done' : 'Close'}</a>`}>
       ${refusal ? html`<p>${refusal}</p>` : invitation ? html`
-        <p>Run this on the new machine:</p>
         <${Invitation} ...${invitation} />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />` : html`
         <form onSubmit=${invite}>
@@ -63,7 +64,7 @@ function AddMachine({ machines }) {
 }
 
 const meter = (name, share) => share != null && html`
-  <div class="meter"><span>${name}</span><i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i><span>${percent(share)}</span></div>`;
+  <div class="meter ${share >= 0.9 ? 'warning' : ''}"><span>${name}</span><i><b style=${{ width: `${100 * Math.min(1, share)}%` }} /></i><span>${percent(share)}</span></div>`;
 
 function applicationsOf({ applications = [], 'application-count': all = 0 }) {
   return html`
@@ -79,8 +80,8 @@ export function MachinesPage({ route }) {
   const resource = useResource('machines', adding ? 2000 : 10000, site.changed), machines = resource.data?.machines;
   const buttons = one => html`
     ${one.host && (isOut(one) || one['application-count'] > 0) && html`
-      <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Take out'} ${one.name}" onClick=${() => (isOut(one) ? enableMachine : drainMachine)(one, site.problems)}>
-        ${isOut(one) ? 'Put back…' : 'Take out…'}
+      <button type="button" aria-label="${isOut(one) ? 'Put back' : 'Drain'} ${one.name}" onClick=${() => (isOut(one) ? enableMachine : drainMachine)(one, site.problems)}>
+        ${isOut(one) ? 'Put back…' : 'Drain…'}
       </button>`}
     ${one.id && !one.self && html`
       <button type="button" aria-label="Revoke ${one.name}"

@@ -65,6 +65,7 @@ function Console({ session, route, onLogOut }) {
   useEffect(() => { document.title = `${Shown === OverviewPage && state ? state.text : title} \u00b7 Scrimp LB`; });
   useEffect(() => {
     main.current.focus({ preventScroll: true });
+    document.querySelector('nav [aria-current]')?.scrollIntoView({ inline: 'center' });
     scrollTo(0, 0);
   }, [address]);
   useEvent('keydown', event => {

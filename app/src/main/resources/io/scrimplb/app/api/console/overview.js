@@ -3,7 +3,7 @@ import { drainAt } from './actions.js';
 import { TrafficCard, Trend } from './charts.js';
 import { RecentEvents } from './events.js';
 import { FlowCard } from './flow.js';
-import { ago, bytes, count, duration, list, moment, plural, sentence, transfer } from './format.js';
+import { ago, bytes, causeAndCure, count, duration, list, moment, plural, sentence, transfer } from './format.js';
 import {
   applicationLink, Card, Figures, Filter, html, lines, Mark, named, Page, Pending, setQuery, Shared, SPANS, SpanSwitch, Table, useCanChange,
   useContext, useResource,
@@ -17,10 +17,16 @@ const PROTECTION = {
   password: 'Password', login: 'Login', 'client-certificate': 'Client certificate', allow: 'Allow list', deny: 'Deny list', 'rate-limit': 'Rate limit',
 };
 
+/** The problems, with those first whose applications have failed the most requests. */
+function worstFirst({ problems, applications }) {
+  const harm = ({ severity, object }) => severity !== 'error' ? -1 : applications.find(one => object === `application ${one.name}`)?.total?.errors ?? 0;
+  return [...problems].sort((a, b) => harm(b) - harm(a));
+}
+
 /** The state of everything: its mark, a sentence, and a few words. The load balancer judges; the page only says so if it cannot know. */
 export function headline(site, lost) {
   if (lost) return { mark: 'waiting', text: 'The state is not known', short: 'No connection' };
-  const [worst] = site.problems, problems = site['problem-count'], { applications } = site.totals;
+  const [worst] = worstFirst(site), problems = site['problem-count'], { applications } = site.totals;
   if (worst) return { mark: worst.severity, text: worst.summary, short: plural(problems, 'problem') };
   if (site.unanswered.length) return { mark: 'warning', text: `${list(site.unanswered)} did not answer`, short: 'Incomplete' };
   if (!applications) return { mark: 'ok', text: 'No application yet', short: 'Ready' };
@@ -32,7 +38,7 @@ const isAsleep = ({ endpoints }) => endpoints.length > 0 && endpoints.every(one 
 /** The mark of an application, and in words why it is not simply fine. */
 export function stateOf(application) {
   const { problems: [worst] = [], maintenance, versions = [] } = application, other = versions.find(one => one.state !== 'serving');
-  if (worst) return { mark: worst.severity, note: worst.summary };
+  if (worst) return { mark: worst.severity, note: sentence(causeAndCure(worst.message)[0]) };
   if (maintenance) return { mark: 'paused', note: `Closed for maintenance${maintenance.until ? ` until ${moment(maintenance.until)}` : ''}` };
   if (isAsleep(application)) return { mark: 'paused', note: 'Sleeps until the next request' };
   return { mark: 'ok', note: other && `${other.version} ${other.why}` };
@@ -45,6 +51,13 @@ function placeOf({ object }) {
   if (/^certificate/.test(object)) return ['#/certificates', 'Show certificates'];
   if (/^(backend|load balancer|machine|member) /.test(object)) return ['#/machines', 'Show machines'];
   return /shared configuration|^document /.test(object) ? ['#/events', 'Show changes'] : [];
+}
+
+/** The message of a problem, with its cure on a line of its own, and commands as code. */
+function Message({ of: { message } }) {
+  const [cause, cure] = causeAndCure(message);
+  const withCode = text => sentence(text).split(/'((?:sudo )?scrimp [^']+)'/).map((part, i) => i % 2 ? html`<code>${part}</code>` : part);
+  return html`<p>${withCode(cause)}</p>${cure && html`<p><strong>To fix it:</strong> ${withCode(cure)}</p>`}`;
 }
 
 function Help({ problem }) {
@@ -60,7 +73,7 @@ function Help({ problem }) {
 export const Problems = ({ problems }) => html`
   <ul class="problems">${problems.map(problem => html`
     <li key=${problem.object + problem.summary}>
-      ${named(problem.severity, problem.summary, html`<p>${sentence(problem.message)}</p><${Help} problem=${problem} />`)}
+      ${named(problem.severity, problem.summary, html`<${Message} of=${problem} /><${Help} problem=${problem} />`)}
     </li>`)}
   </ul>`;
 
@@ -78,7 +91,7 @@ export function ProblemsPage() {
 
 function Headline() {
   const { site, lost } = useContext(Shared), { mark, text } = headline(site, lost), { totals } = site;
-  const [worst, ...others] = lost ? [] : site.problems.slice(0, SHOWN_PROBLEMS);
+  const [worst, ...others] = lost ? [] : worstFirst(site).slice(0, SHOWN_PROBLEMS);
   const calm = lost ? 'Below is what was known last.' : site.unanswered.length ? 'Its traffic and its problems are missing here.'
     : `${plural(totals.machines, 'machine')}, no problem.`;
   return html`
@@ -86,8 +99,8 @@ function Headline() {
       <div class="named">
         <${Mark} state=${mark} />
         <div>
-          <div role="status"><h1 id="headline">${text}</h1></div>
-          <p id="cause">${worst ? sentence(worst.message) : calm}</p>
+          <div role="status"><h1 id="headline">${text}${others.length > 0 && html` <span class="dim">and ${plural(site['problem-count'] - 1, 'more problem')}</span>`}</h1></div>
+          <div id="cause">${worst ? html`<${Message} of=${worst} />` : calm}</div>
           ${worst && html`<${Help} problem=${worst} />`}
         </div>
       </div>
@@ -121,20 +134,20 @@ export function Routes({ application: { urls = [], ports = [], domains, 'url-cou
 }
 
 export function Protection({ application: { protection = [], partly = [] } }) {
-  if (!protection.length) return html`<span class="dim">Public</span>`;
-  return html`<div class="tags">${protection.map(kind => html`
+  const isPublic = protection.every(kind => kind === 'rate-limit' || kind === 'deny' || partly.includes(kind));
+  return html`<div class="tags">${isPublic && html`<span class="dim">Public</span>`}${protection.map(kind => html`
     <span class="tag">${PROTECTION[kind] ?? kind}${partly.includes(kind) && ' (in part)'}</span>`)}</div>`;
 }
 
 export const isHttp = ({ protocol }) => !['tcp', 'tls', 'udp'].includes(protocol);
 
-function place({ redirect, machines = [], endpoints, 'endpoint-count': all = endpoints.length }) {
+function place({ redirect, problems = [], machines = [], endpoints, 'endpoint-count': all = endpoints.length }) {
   if (redirect) return lines('Redirect', `to ${redirect.replace(/^https:\/\/|\{path}|\{query}/g, '')}`);
   if (!all) return html`<span class="dim">Nowhere</span>`;
   const names = machines.length ? machines : endpoints.map(one => one.label);
-  const ready = endpoints.filter(one => one.state === 'fit').length;
+  const ready = endpoints.filter(one => one.state === 'fit' && !problems.some(problem => problem.endpoint === one.address)).length;
   return lines(names.length > 3 ? `${names.slice(0, 2).join(', ')} and others` : names.join(', '),
-    all > endpoints.length ? plural(all, 'endpoint') : all > 1 && `${ready} of ${all} ready`);
+    all > endpoints.length ? plural(all, 'endpoint') : all > 1 && `${ready} of ${all} fine`);
 }
 
 function traffic(application) {
@@ -187,7 +200,7 @@ export function OverviewPage({ route }) {
   return html`
     <div class="columns state">
       <${Headline} />
-      <${Totals} of=${totals} more=${[slowest != null && ['95 % within', duration(slowest)]]} />
+      <${Totals} of=${totals} more=${[slowest != null && ['Response time', html`<span title="95 % of the requests were this fast, in the last minute">${duration(slowest)}</span>`]]} />
     </div>
     <${Applications} query=${route.query} />
     <div class="columns">

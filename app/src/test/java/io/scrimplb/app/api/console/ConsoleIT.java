@@ -1,5 +1,6 @@
 package io.scrimplb.app.api.console;
 
+import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -108,8 +109,8 @@ class ConsoleIT {
         JsonNode problem =
                 new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
         browser.awaitText("#headline", problem.path("summary").asText());
-        assertThat(browser.text("#cause"))
-                .containsIgnoringCase(problem.path("message").asText());
+        assertThat(browser.text("#cause").toLowerCase(Locale.ROOT).split("\W+"))
+ .containsSubsequence(problem.path("message").asText().toLowerCase(Locale.ROOT).split("\W+"));
         browser.picture("broken");
 
         cluster.send("DELETE", "config/applications/gone", "");
@@ -272,7 +273,7 @@ class ConsoleIT {
     void aMachineIsTakenOutAfterAWarningAndPutBack() throws Exception {
         go("/machines");
         browser.awaitText("#machines", "blog");
-        browser.press("Take out");
+        browser.press("Drain");
         browser.awaitText("dialog .losses", "no endpoint left");
         browser.press("Take out of service");
         browser.awaitText("#machines", "out of service, safe to stop");
