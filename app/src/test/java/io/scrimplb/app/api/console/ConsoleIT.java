@@ -1,6 +1,5 @@
 package io.scrimplb.app.api.console;
 
-import java.util.Locale;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -10,6 +9,7 @@ import io.scrimplb.app.config.ApplicationFlag;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -109,8 +109,11 @@ class ConsoleIT {
         JsonNode problem =
                 new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
         browser.awaitText("#headline", problem.path("summary").asText());
-        assertThat(browser.text("#cause").toLowerCase(Locale.ROOT).split("\W+"))
- .containsSubsequence(problem.path("message").asText().toLowerCase(Locale.ROOT).split("\W+"));
+        assertThat(browser.text("#cause").toLowerCase(Locale.ROOT).split("\\W+", -1))
+                .containsSubsequence(problem.path("message")
+                        .asText()
+                        .toLowerCase(Locale.ROOT)
+                        .split("\\W+", 0));
         browser.picture("broken");
 
         cluster.send("DELETE", "config/applications/gone", "");
