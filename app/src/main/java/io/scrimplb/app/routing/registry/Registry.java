@@ -311,7 +311,8 @@ public final class Registry {
                 },
                 clock.instant());
         for (RegisteredMember known : gone) {
-            // The offers of a tunnel have ended before. A tenant could have announced the names of others.
+            // The offers of a machine that cannot be reached have ended before. A tenant could have announced the names
+            // of others.
             Claims claims = known.claims();
             Announcement last = known.announcement;
             if (claims != null && claims.isOperator() && last != null) {
