@@ -144,6 +144,9 @@ public final class AnnouncementResources {
     }
 
     private Reply end(AdminRequest request) throws IOException {
+        if (Confirmation.isDryRun(request)) {
+            return Reply.text(400, "nothing was changed, but the end of an announcement has no dry-run");
+        }
         try {
             String name = request.variable("name");
             Claims claims = request.caller().claims();

@@ -14,8 +14,9 @@ final class Confirmation {
 
     private Confirmation() {}
 
+    /** Who writes {@code dry-run=1} wants no change either. */
     static boolean isDryRun(AdminRequest request) {
-        return request.parameter("dry-run").filter("true"::equals).isPresent();
+        return !request.parameter("dry-run").orElse("false").equals("false");
     }
 
     static boolean isGiven(AdminRequest request) {

@@ -122,6 +122,7 @@ public final class MachineResource implements Feature, MembershipEvents {
             row.put("state", one.present().isEmpty() ? "away" : one.hasPresentSecret() ? "up" : "old-secret");
             one.present().ifPresent(member -> row.put("address", AddressText.of(member.address())));
             ClaimsJson.write(one.claims(), row.putObject("limits"));
+            row.put("tenant", !one.claims().isOperator());
             MemberStatus member =
                     one.present().map(present -> members.get(present.id())).orElse(null);
             String host = member == null ? one.name() : member.host();

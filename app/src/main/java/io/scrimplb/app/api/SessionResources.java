@@ -45,10 +45,10 @@ public final class SessionResources {
     /** The name of those who come by a link. */
     private static final String LINK_USER = "console";
 
-    /** Requests that wait for a password check or for other load balancers. Further ones get 429. */
-    static final int MAX_WAITING = 256;
-
-    /** The same for one client. */
+    /**
+     * Passwords of one client that wait for their check. Further ones get 429. The queue of the checks limits the clients, and lets a user pass
+     * those who guess. A limit for all in front of it would let them keep everybody out.
+     */
     static final int MAX_WAITING_OF_CLIENT = 8;
 
     /** Only a load balancer that stops takes so long. */
@@ -62,7 +62,7 @@ public final class SessionResources {
     private final Supplier<Optional<Passwords>> passwords;
     private final JsonTrees json = new JsonTrees();
 
-    /** The client of each request that waits. Guards itself. */
+    /** The client of each password that waits. Guards itself. */
     private final List<Long> waiting = new ArrayList<>();
 
     /** @param passwords asked only when a password comes; empty while the load balancer stops */
@@ -97,11 +97,6 @@ public final class SessionResources {
 
     private Resource late(String method, String path, Access access, Resource.LateHandler handler) {
         Resource.LateHandler limited = request -> {
-            Long client = ClientAddresses.clientKey(request.client());
-            // Strangers take no place of those who have logged in.
-            if (access == Access.PUBLIC && !enter(client)) {
-                return now(TOO_MANY);
-            }
             CompletableFuture<Reply> reply;
             try {
                 reply = handler.answerLater(request);
@@ -111,11 +106,6 @@ public final class SessionResources {
                 reply = CompletableFuture.failedFuture(e);
             }
             return reply.completeOnTimeout(Reply.BUSY, WAIT_SECONDS, TimeUnit.SECONDS)
-                    .whenComplete((made, failure) -> {
-                        if (access == Access.PUBLIC) {
-                            leave(client);
-                        }
-                    })
                     .exceptionallyCompose(SessionResources::refusal);
         };
         return new Resource(method, path, access, limited);
@@ -123,9 +113,7 @@ public final class SessionResources {
 
     private boolean enter(Long client) {
         synchronized (waiting) {
-            return waiting.size() < MAX_WAITING
-                    && Collections.frequency(waiting, client) < MAX_WAITING_OF_CLIENT
-                    && waiting.add(client);
+            return Collections.frequency(waiting, client) < MAX_WAITING_OF_CLIENT && waiting.add(client);
         }
     }
 
@@ -188,11 +176,16 @@ public final class SessionResources {
         }
         String name = body.path("user").asText();
         Reply wrong = unauthorized("the name or the password is wrong");
+        Long client = ClientAddresses.clientKey(request.client());
+        if (!enter(client)) {
+            return now(TOO_MANY);
+        }
         return passwords
                 .get()
                 .map(checks ->
                         checks.check(users.hashes(), name, body.path("password").asText(), request.client()))
                 .orElseGet(() -> CompletableFuture.completedFuture(Passwords.Verdict.BUSY))
+                .whenComplete((verdict, failure) -> leave(client))
                 .thenCompose(verdict -> switch (verdict) {
                     case RIGHT ->
                         sessions.begin(users.withPassword(name).orElseThrow())

@@ -39,6 +39,9 @@ public record Problem(
     /** The condition of a certificate or token that has expired, or will soon. */
     public static final String EXPIRY = "expiry";
 
+    /** The condition of a list that leaves problems out. */
+    public static final String FULL = "full";
+
     /** Errors first, then the oldest. */
     public static final Comparator<Problem> ORDER =
             Comparator.comparing(Problem::severity).thenComparing(Problem::since);

@@ -149,6 +149,9 @@ public final class AdminResponder implements Responder, AutoCloseable {
             Map<String, String> headers = new HashMap<>(AdminConnection.SECURITY_HEADERS);
             headers.put("Content-Type", reply.contentType());
             headers.put("Cache-Control", "no-store");
+            // A page that has opened the console could lead that window to one login after the other, until the user
+            // may have no more.
+            headers.put("Cross-Origin-Opener-Policy", "same-origin");
             headers.putAll(reply.headers());
             Consumer<Reply.ResponseStream> stream = reply.stream();
             call.sendHead(

@@ -6,6 +6,7 @@ import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.RouteChanges;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
@@ -69,7 +70,10 @@ final class ApplicationAccess {
                         .distinct()
                         .limit(MAX_MACHINES));
         List<FilterSpec> inForce = filters.getOrDefault(application.name(), List.of());
-        protection(inForce, routes.stream().map(ParsedRoute::host).distinct().toList(), row);
+        protection(
+                RouteChanges.reached(inForce),
+                routes.stream().map(ParsedRoute::host).distinct().toList(),
+                row);
         for (FilterSpec filter : inForce) {
             if (filter instanceof RespondSpec respond && !respond.location().isEmpty() && !row.has("redirect")) {
                 row.put("redirect", respond.location());

@@ -10,8 +10,10 @@ import java.util.Locale;
  * @param object what has changed, such as {@code application blog}
  * @param message one line for people; does not repeat the object
  * @param revision id of the document's revision that a change of the configuration has made; empty for other events
+ * @param byTenant whether a tenant's machine can cause it at will
  */
-public record ClusterEvent(Severity severity, String kind, String object, String message, String revision) {
+public record ClusterEvent(
+        Severity severity, String kind, String object, String message, String revision, boolean byTenant) {
     /** Longer messages are cut. */
     private static final int MAX_CHARS = 400;
 
@@ -31,6 +33,10 @@ public record ClusterEvent(Severity severity, String kind, String object, String
         }
     }
 
+    public ClusterEvent(Severity severity, String kind, String object, String message, String revision) {
+        this(severity, kind, object, message, revision, false);
+    }
+
     public ClusterEvent(Severity severity, String kind, String object, String message) {
         this(severity, kind, object, message, "");
     }
@@ -45,6 +51,10 @@ public record ClusterEvent(Severity severity, String kind, String object, String
 
     static ClusterEvent error(String kind, String object, String message) {
         return new ClusterEvent(Severity.ERROR, kind, object, message);
+    }
+
+    ClusterEvent causedByTenant() {
+        return new ClusterEvent(severity, kind, object, message, revision, true);
     }
 
     void writeTo(ObjectNode entry) {

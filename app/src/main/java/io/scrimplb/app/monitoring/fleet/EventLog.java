@@ -32,9 +32,12 @@ public final class EventLog {
     private static final Instant PLAUSIBLE = Instant.parse("2025-01-01T00:00:00Z");
 
     private record Entry(Instant time, ClusterEvent event) {
-        /** Each kind is a group, and all that is about the applications of tenants is one. Only their names have an {@code @}. */
+        /** Each kind is a group, and all that tenants cause is one. Only the names of their applications have an {@code @}. */
         String group() {
-            return event.revision().isEmpty() && event.object().contains("@") ? "@" : event.kind();
+            return event.byTenant()
+                            || (event.revision().isEmpty() && event.object().contains("@"))
+                    ? "@"
+                    : event.kind();
         }
     }
 
@@ -153,6 +156,7 @@ public final class EventLog {
                         event.revision())) {
                     out.writeUTF(text);
                 }
+                out.writeBoolean(event.byTenant());
             }
         }
     }
@@ -168,7 +172,8 @@ public final class EventLog {
                             in.readUTF().intern(),
                             in.readUTF(),
                             in.readUTF(),
-                            in.readUTF())));
+                            in.readUTF(),
+                            in.readBoolean())));
         }
         all.addAll(takeAll());
         all.forEach(entry -> append(entry.time, entry.event));

@@ -8,6 +8,7 @@ import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import java.util.ArrayList;
@@ -47,7 +48,27 @@ final class StatusChanges {
         changes.applications();
         changes.certificates();
         changes.problems();
+        changes.markTenants();
         return changes.events;
+    }
+
+    /** A backend that has not said yet who it is may be a tenant, too. */
+    private void markTenants() {
+        if (events.isEmpty()) {
+            return;
+        }
+        Set<String> handles = new HashSet<>();
+        for (MemberStatus member : Stream.concat(before.members().stream(), after.members().stream())
+                .toList()) {
+            Claims claims = member.claims();
+            if (member.role() == Role.BACKEND && (claims == null || !claims.isOperator())) {
+                handles.add(member.handle());
+            }
+        }
+        events.replaceAll(event ->
+                handles.contains(event.object().substring(event.object().lastIndexOf(' ') + 1))
+                        ? event.causedByTenant()
+                        : event);
     }
 
     private static <K, T> Map<K, T> by(List<T> all, Function<T, K> key) {
@@ -247,7 +268,7 @@ final class StatusChanges {
     private static boolean hasOwnEvent(Problem problem) {
         return switch (problem.state()) {
             case Problem.DOWN -> problem.summary().endsWith(Problem.DOWN);
-            case Problem.DEGRADED, Problem.FAILING, Problem.VERSION -> true;
+            case Problem.DEGRADED, Problem.FAILING, Problem.VERSION, Problem.FULL -> true;
             default ->
                 problem.subject().kind().equals("certificate")
                         && !problem.condition().isEmpty();

@@ -16,10 +16,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Why endpoints do not work, from all that knows something, at one moment. Not thread-safe. */
 final class EndpointFindings {
+    /** What a tenant may call a directory or socket. It becomes a part of headlines. */
+    private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
+
     private final ReportedProblems reported;
     private final Map<String, String> ofProxy;
     private final Function<EndpointStatus, Optional<String>> ofWatch;
@@ -65,18 +69,22 @@ final class EndpointFindings {
             if (entry.kind().equals(Subject.APPLICATION) && entry.name().equals(UpstreamSpec.localName(application))) {
                 placed.add(Map.entry(endpoint.member(), entry));
                 if (entry.endpoint().isEmpty()) {
-                    notes = Stream.concat(notes.stream(), Stream.of(entry.message()))
+                    notes = Stream.concat(notes.stream(), Stream.of(ReportedProblems.quoted(member, entry.message())))
                             .toList();
                 } else if (entry.endpoint()
                         .equals(endpoint.name().isEmpty() ? Integer.toString(port(endpoint)) : endpoint.name())) {
-                    silent = entry.message();
+                    silent = ReportedProblems.quoted(member, entry.message());
                 }
             }
         }
         String target = report.targets().isEmpty() || !endpoint.name().isEmpty()
                 ? null
                 : report.targets().get(port(endpoint));
-        EndpointStatus named = target == null ? endpoint : endpoint.serving(target);
+        EndpointStatus named = target == null
+                        || (ReportedProblems.isTenant(member)
+                                && !PATH.matcher(target).matches())
+                ? endpoint
+                : endpoint.serving(target);
         if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
             return new Judged(named, "", notes);
         }

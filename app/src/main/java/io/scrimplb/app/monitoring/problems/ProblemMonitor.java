@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -39,6 +40,9 @@ public final class ProblemMonitor {
 
     /** The same for one tenant. */
     static final int MAX_OF_TENANT = 50;
+
+    /** Names of the operator's machines that are remembered. */
+    private static final int MAX_HOSTS = 1_000;
 
     /** The list, and the applications with what was found about their endpoints. */
     public record Result(List<ApplicationStatus> applications, List<Problem> problems) {}
@@ -63,6 +67,7 @@ public final class ProblemMonitor {
     private final UnaryOperator<String> readable;
     private final ApplicationProblems applications = new ApplicationProblems();
     private final Problems problems = new Problems();
+    private final Set<String> operatorHosts = new LinkedHashSet<>();
 
     /** The addresses that no member looks after. */
     private final PortWatch<String> unattended = new PortWatch<>(ProblemMonitor::parse, false);
@@ -199,10 +204,7 @@ public final class ProblemMonitor {
             Map<String, List<Problem>> listed,
             Instant now,
             Quota to) {
-        Set<String> present = state.members().stream()
-                .filter(member -> member.condition() != MemberStatus.Condition.AWAY)
-                .map(MemberStatus::host)
-                .collect(Collectors.toSet());
+        Set<String> present = present(state.members());
         Set<String> down = new HashSet<>();
         for (ApplicationStatus application : judged) {
             String name = application.name();
@@ -220,6 +222,22 @@ public final class ProblemMonitor {
         applications.finish(judged, present, now, to::add);
         errorRate.find(
                 judged, down, System.nanoTime(), (application, problem) -> to.add(application.tenant(), problem));
+    }
+
+    /** The names of the machines in the cluster. A tenant that takes the name of an operator's machine does not hide that this one is away. */
+    private Set<String> present(List<MemberStatus> members) {
+        Set<String> present = new HashSet<>();
+        for (MemberStatus member : members) {
+            boolean operator = member.claims() != null && !ReportedProblems.isTenant(member);
+            if (operator && operatorHosts.add(member.host()) && operatorHosts.size() > MAX_HOSTS) {
+                operatorHosts.remove(operatorHosts.iterator().next());
+            }
+            if (member.condition() != MemberStatus.Condition.AWAY
+                    && (operator || !operatorHosts.contains(member.host()))) {
+                present.add(member.host());
+            }
+        }
+        return present;
     }
 
     /** A self-signed certificate is a problem of its listener. */
@@ -278,7 +296,8 @@ public final class ProblemMonitor {
                 kept.add(new Problem(
                                 new Subject("list", "of problems"),
                                 seen - kept.size() + " more are left out, and appear when others are solved")
-                        .called("full", "There are too many problems to list"));
+                        .warning()
+                        .called(Problem.FULL, "There are too many problems to list"));
             }
             return kept;
         }

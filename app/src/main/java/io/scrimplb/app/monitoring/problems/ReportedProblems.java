@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What members have told this load balancer about their own machines. A member can speak only for itself: the load balancer chooses the
@@ -126,6 +127,24 @@ public final class ReportedProblems implements MembershipEvents {
         return claims != null && claims.isOperator() ? member.host() : member.handle();
     }
 
+    /** What a member says about an application. A tenant's text must not pass for the load balancer's own advice. */
+    static String quoted(@Nullable MemberStatus member, String text) {
+        return isTenant(member) ? "is reported by a tenant, in its own words: \"" + withoutMarkup(text) + '"' : text;
+    }
+
+    static boolean isTenant(@Nullable MemberStatus member) {
+        Claims claims = member == null ? null : member.claims();
+        return claims != null && !claims.isOperator();
+    }
+
+    /** Chat programs that show alerts would make links with a false text of these characters, or call everybody. */
+    private static String withoutMarkup(String text) {
+        return text.replaceAll("[<\\[]", "(")
+                .replaceAll("[>\\]]", ")")
+                .replaceAll("[\"`]", "'")
+                .replace("@", "(at)");
+    }
+
     /** An entry as a problem of the member's machine. */
     static Problem ofMachine(MemberStatus member, MemberProblems.Entry entry) {
         Claims claims = member.claims();
@@ -136,8 +155,8 @@ public final class ReportedProblems implements MembershipEvents {
         String summary = there.on(name).summary();
         // Other summaries would be about something else, or in the member's own words.
         boolean usual = trusted && summary.contains(name) && !entry.kind().equals(Subject.APPLICATION);
-        return new Problem(
-                        new Subject("backend", name), usual ? entry.message() : there.object() + ": " + entry.message())
+        String message = usual ? entry.message() : there.object() + ": " + entry.message();
+        return new Problem(new Subject("backend", name), trusted ? message : withoutMarkup(message))
                 .as(trusted ? there.severity() : Problem.Severity.WARNING)
                 .called("", usual ? summary : (trusted ? "" : "The tenant's backend ") + name + " reports a problem")
                 .apart();

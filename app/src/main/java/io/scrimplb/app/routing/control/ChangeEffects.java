@@ -261,7 +261,16 @@ public final class ChangeEffects {
         Map<String, String> old = values(before, application);
         Map<String, String> now = values(after, application);
         List<FilterSpec> filters = filters(after, application, own(application));
-        if (!filters.equals(filters(before, application, own(application)))) {
+        List<FilterSpec> oldFilters = filters(before, application, own(application));
+        if (!filters.equals(oldFilters)) {
+            // The trial with the registry sees only those that are there. One that comes later would be public from its
+            // first request.
+            if (!application.isEmpty()
+                    && known.applications().stream()
+                            .noneMatch(one -> one.name().equals(application)
+                                    && !one.routes().isEmpty())) {
+                outages.addAll(RouteChanges.lostProtection(application, oldFilters, filters));
+            }
             checkLogins(object, filters, List.of());
             if (old.equals(now)) {
                 changes.add(object + ": a value of its filters changes that is not shown, such as a password");

@@ -15,6 +15,8 @@ import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -45,6 +47,7 @@ public final class RouteChanges {
     private final RouteLookup newRoutes;
     private final Map<String, UpstreamSpec> before = new TreeMap<>();
     private final Map<String, UpstreamSpec> after = new TreeMap<>();
+    private final Map<String, Set<String>> oldHosts = new HashMap<>();
     private final Set<String> changed;
     private final Map<Sentence, Set<String>> toConfirm = new LinkedHashMap<>();
     private final Map<Sentence, Set<String>> losses = new LinkedHashMap<>();
@@ -56,6 +59,10 @@ public final class RouteChanges {
         this.changed = changed;
         old.upstreams().forEach(one -> before.put(one.name(), one));
         next.upstreams().forEach(one -> after.put(one.name(), one));
+        old.routes().stream()
+                .filter(route -> changed.contains(route.upstream()))
+                .forEach(route -> oldHosts.computeIfAbsent(route.upstream(), first -> new HashSet<>())
+                        .add(route.host()));
     }
 
     /** @param changed the applications that the change is about. What they lose needs no confirmation */
@@ -66,6 +73,7 @@ public final class RouteChanges {
                 .sorted()
                 .forEach(changes::comparePort);
         changes.before.values().forEach(changes::compareApplication);
+        next.routes().forEach(route -> changes.compareNewHost(route.upstream(), route.host()));
         return new Effects(
                 Effects.limited(
                         Stream.concat(lines(changes.toConfirm), lines(changes.losses))
@@ -83,11 +91,11 @@ public final class RouteChanges {
             Stream.concat(oldRoutes.paths(port, host), newRoutes.paths(port, host))
                     .distinct()
                     .sorted()
-                    .forEach(path -> compare(oldRoutes.find(port, host, path), newRoutes.find(port, host, path)));
+                    .forEach(path -> compare(host, oldRoutes.find(port, host, path), newRoutes.find(port, host, path)));
         }
     }
 
-    private void compare(Optional<Target> old, Optional<Target> next) {
+    private void compare(String host, Optional<Target> old, Optional<Target> next) {
         if (old.isPresent()
                 && next.isPresent()
                 && isSame(old.get().application(), next.get().application())) {
@@ -104,21 +112,21 @@ public final class RouteChanges {
             }
         } else if (old.filter(target -> isLive(before.get(target.application())))
                 .isPresent()) {
-            lose(old.get(), next);
+            lose(host, old.get(), next);
         } else {
             next.ifPresent(target -> add(gains, called(target) + " is served at ", target.url(), ""));
         }
     }
 
-    private void lose(Target old, Optional<Target> next) {
+    private void lose(String host, Target old, Optional<Target> next) {
         String loser = called(old);
         boolean taken = !changed.contains(old.application()) && !old.byDefault();
         if (next.isEmpty()) {
             add(taken ? toConfirm : losses, loser + " is no longer served at ", old.url(), "");
             return;
         }
-        Set<String> dropped = kinds(before.get(old.application()));
-        dropped.removeAll(kinds(after.get(next.get().application())));
+        Set<String> dropped = kinds(before.get(old.application()), Set.of(host));
+        dropped.removeAll(kinds(after.get(next.get().application()), Set.of(host)));
         boolean exposes = !dropped.isEmpty() && !old.byDefault();
         add(
                 taken || exposes ? toConfirm : losses,
@@ -160,17 +168,46 @@ public final class RouteChanges {
         if (isLive(old) && !isLive(next)) {
             add(losses, old.name(), "", " has no endpoint left, so its clients get 503");
         }
-        for (FilterSpec filter : old.filters()) {
-            kind(filter)
-                    .filter(kind -> next.filters().stream().noneMatch(other -> keeps(other, filter)))
-                    .ifPresent(kind -> add(
-                            losses,
-                            "the " + kind + " of ",
-                            old.name(),
-                            kinds(next).contains(kind)
-                                    ? " changes, and may let in requests that it refuses now"
-                                    : " is removed"));
+        lostProtection(old.filters(), next.filters())
+                .forEach(loss -> add(losses, loss.start(), old.name(), loss.end()));
+    }
+
+    /** What keeps clients out of an application with some filters, and may not with others. */
+    public static List<String> lostProtection(String application, List<FilterSpec> old, List<FilterSpec> next) {
+        return lostProtection(old, next)
+                .map(loss -> loss.start() + application + loss.end())
+                .toList();
+    }
+
+    private static Stream<Sentence> lostProtection(List<FilterSpec> old, List<FilterSpec> next) {
+        List<FilterSpec> inForce = reached(next);
+        return reached(old).stream()
+                .filter(filter -> inForce.stream().noneMatch(other -> keeps(other, filter)))
+                .flatMap(filter -> kind(filter).stream())
+                .map(kind -> new Sentence(
+                        "the " + kind + " of ",
+                        kinds(inForce.stream()).contains(kind)
+                                ? " changes, and may let in requests that it refuses now"
+                                : " is removed"))
+                .distinct();
+    }
+
+    /** The filters that requests reach. None gets past a {@code respond} without a condition. */
+    public static List<FilterSpec> reached(List<FilterSpec> filters) {
+        return filters.stream()
+                .takeWhile(filter -> !(filter instanceof RespondSpec))
+                .toList();
+    }
+
+    /** A filter for some domains does not follow its application to another one. */
+    private void compareNewHost(String application, String host) {
+        Set<String> hosts = oldHosts.getOrDefault(application, Set.of());
+        if (hosts.isEmpty() || hosts.contains(host)) {
+            return;
         }
+        Set<String> dropped = kinds(before.get(application), hosts);
+        dropped.removeAll(kinds(after.get(application), Set.of(host)));
+        dropped.forEach(kind -> add(losses, "the " + kind + " of " + application + " does not apply at ", host, ""));
     }
 
     /** What people call a filter that keeps clients out. */
@@ -192,12 +229,19 @@ public final class RouteChanges {
         return filter instanceof DenySpec ? Optional.of("deny list") : Optional.empty();
     }
 
-    private static Set<String> kinds(@Nullable UpstreamSpec upstream) {
-        Set<String> kinds = new TreeSet<>();
-        if (upstream != null) {
-            upstream.filters().forEach(filter -> kind(filter).ifPresent(kinds::add));
+    /** The kinds of protection that an application has at each of some hosts. */
+    private static Set<String> kinds(@Nullable UpstreamSpec upstream, Set<String> hosts) {
+        List<FilterSpec> filters = upstream == null ? List.of() : reached(upstream.filters());
+        Set<String> kinds = kinds(filters.stream());
+        for (String host : hosts) {
+            kinds.retainAll(kinds(filters.stream()
+                    .filter(filter -> !AuthSpec.hostsOf(filter, List.of(host)).isEmpty())));
         }
         return kinds;
+    }
+
+    private static Set<String> kinds(Stream<FilterSpec> filters) {
+        return filters.flatMap(filter -> kind(filter).stream()).collect(Collectors.toCollection(TreeSet::new));
     }
 
     /** Whether a new filter surely refuses what an old one did. Other users and passwords do not count. */

@@ -28,8 +28,8 @@ public final class ConsoleSessions {
     /** Enough to get a link to a phone, or to open an SSH tunnel. */
     static final Duration TICKET_TIME = Duration.ofMinutes(10);
 
-    /** Tickets and sessions of all users, ended ones included. Links have as many for themselves, so no user can lock out the owner. */
-    static final int MAX_LINES = 800;
+    /** Tickets and sessions of the users of one role, ended ones included. Links have as many. So no viewer locks out an operator, and nobody the owner. */
+    static final int MAX_LINES = 600;
 
     /** The same for one user. */
     static final int MAX_LINES_OF_USER = 100;
@@ -118,6 +118,7 @@ public final class ConsoleSessions {
         Instant forgotten = store.now().minus(CredentialTable.KEEP_SESSIONS);
         List<IssuedCredential> alike = table.all().stream()
                 .filter(one -> one.isOfConsole() && one.rule().isEmpty() == link && !one.isExpired(forgotten))
+                .filter(one -> link || one.role().equals(role(user).role()))
                 .toList();
         if (alike.size() >= MAX_LINES
                 || (!link

@@ -2,7 +2,7 @@
 //
 // A change is a list of steps. Each is a request {method, path, body, query}, or has the name of a document in place of the path.
 // A step that is a probe is never made; the preview only shows what it would take away.
-import { documentPath, readDocument, refresh, send, withQuery } from './api.js';
+import { ApiError, documentPath, readDocument, refresh, send, withQuery } from './api.js';
 import { localTimes } from './format.js';
 import { Failure, html, notify, openDialog, useEffect, useFields, useRef, useState } from './ui.js';
 
@@ -54,11 +54,16 @@ export function Effects({ preview: { steps, effects, losses, error, current }, n
     </div>`;
 }
 
-/** Makes the change that a preview has shown. The load balancer refuses it if it takes a route away and the preview did not say so. */
+/** Makes the change that a preview has shown. That may be long ago, so this fails with 409 if it would take more away by now. */
 export async function save({ steps, losses }, comment) {
-  const answers = [];
+  const answers = [], confirmed = new Set();
+  for (const step of steps) {
+    const answer = await request(step, { 'dry-run': true }), unseen = answer['takes-away']?.find(line => !losses.includes(line));
+    if (unseen) throw new ApiError(409, `nothing was changed, because this is new: ${unseen}`);
+    if (answer['needs-confirmation']) confirmed.add(step);
+  }
   try {
-    for (const step of steps) answers.push(await request(step, { comment: step.document && comment, confirm: losses.length > 0 }));
+    for (const step of steps) answers.push(await request(step, { comment: step.document && comment, confirm: confirmed.has(step) }));
   } finally {
     refresh();
   }

@@ -76,7 +76,7 @@ async function plan(values, start, wantsHttps, hashes) {
 }
 
 function Place({ values, field, machines }) {
-  const shared = useContext(Shared), backends = machines.filter(one => one.role === 'backend' && one.state !== 'away');
+  const shared = useContext(Shared), backends = machines.filter(one => one.role === 'backend' && one.state !== 'away' && !one.tenant);
   const places = [
     shared.session.owner && ['local', 'This machine', shared.site.self],
     !whyNoInvitation(shared) && ['new', 'A new machine', 'Paste one command there'],
@@ -188,7 +188,7 @@ function Form({ start, onCommand }) {
   const [values, field] = useFields(start.values), [failure, setFailure] = useState(null), [busy, setBusy] = useState(false);
   const { name, place } = values, remote = isRemote(values);
   const offersHttps = isNew && site.https === 'off' && speaksHttp(values) && words(values.domains).some(isPublic), wantsHttps = offersHttps && values.https;
-  const lack = missing(values, wantsHttps), input = JSON.stringify(values);
+  const lack = missing(values, wantsHttps), [attempt, setAttempt] = useState(0), input = JSON.stringify([values, attempt]);
   const preview = usePreview(lack ? null : () => plan(values, start, wantsHttps, hashes), input);
   const [confirmed, setConfirmed] = useState(''), losses = preview.losses?.join('\n') ?? '';
   const ready = preview.current && preview.steps && (preview.steps.length > 0 || remote) && (!losses || confirmed === losses) && !busy;
@@ -205,6 +205,7 @@ function Form({ start, onCommand }) {
       else location.hash = applicationLink(name);
     } catch (error) {
       setFailure(error.status === 412 ? new Error(`${error.message}. Load this page again to see that change`) : error);
+      if (error.status === 409) setAttempt(attempt + 1);
       setBusy(false);
     }
   }
@@ -255,13 +256,16 @@ function Form({ start, onCommand }) {
 function Command({ name, invitation, flag, domain, machines: before }) {
   const { site } = useContext(Shared), resource = useResource(applicationPath(name), 2000), application = resource.data;
   const joined = useResource('machines', 2000).data?.machines.find(one => one.state !== 'away' && !before.some(known => known.id === one.id));
-  const problems = application ? application.problems ?? [] : site.problems.filter(problem => problem.object === `application ${name}`);
+  const problems = application ? application.problems ?? [] : site.problems.filter(problem => problem.object.split('@')[0] === `application ${name}`);
+  const tenants = before.filter(one => one.tenant).map(one => one.name);
   return html`
     <${Card} id="paste" title="Run this on the machine of ${name}">
       ${invitation ? html`
         <${Invitation} ...${invitation} command="${invitation.command} --app ${flag}" />
         <${Progress} waiting="Waiting for the machine…" done=${joined && `${joined.name} has joined`} />`
     : html`<${Copyable} id="command" label="the command" text="sudo scrimp add ${flag}" />`}
+      ${!invitation && tenants.length > 0 && html`
+        <p class="failure">Not on ${list(tenants.slice(0, 5))}, or another machine of a tenant: there it would be public, without what you have set here.</p>`}
       <${Progress} waiting="Waiting for ${name}…" done=${application && `${name} is announced`} />
       ${problems.length > 0 && html`<${Problems} problems=${problems} />`}
       ${domain && html`<p>The DNS record of ${domain} has to point to the load balancer, not to that machine.</p>`}

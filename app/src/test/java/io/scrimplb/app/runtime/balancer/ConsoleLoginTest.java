@@ -258,6 +258,11 @@ final class ConsoleLoginTest {
         assertThat(lb.admin("POST" + SESSION, login.formatted("anna"), "").status())
                 .isEqualTo(200);
         assertThat(ticket("operator")).isNotEmpty();
+
+        // A login may give a viewer the name of an operator.
+        lb.reload("console: {operators: {users: {bob: " + HASH + "}}}");
+        assertThat(lb.admin("POST" + SESSION, login.formatted("bob"), "").status())
+                .isEqualTo(200);
     }
 
     @Test

@@ -26,6 +26,7 @@ paths:
                         member: {type: string, description: Its name in the status while it is present}
                         host: {type: string, description: Its name in the documents of members}
                         self: {type: boolean}
+                        tenant: {type: boolean, description: Whether its token limits domains or ports}
                         path: {enum: [direct, tunnel, local], description: How this load balancer reaches its applications}
                         version: {type: string, description: Of Scrimp LB}
                         cpu: {type: number, description: "Share of the host's cores in use, 0 to 1"}
