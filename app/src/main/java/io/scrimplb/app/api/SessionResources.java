@@ -37,7 +37,7 @@ public final class SessionResources {
     public static final String TICKETS = "/api/v1/tickets";
 
     /** On the domain of the console, behind its login. */
-    public static final String LOGIN = "/login";
+    public static final String LOGIN = Resource.LOGIN;
 
     /** Where the page takes a ticket. Browsers do not send this part of a link, so no log has it. */
     private static final String LANDING = "/#/login/";

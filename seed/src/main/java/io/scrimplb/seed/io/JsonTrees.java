@@ -25,11 +25,14 @@ import java.util.Map;
 public final class JsonTrees {
     private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
+    /** Jackson allows 1,000, which fill the small stack of a packaged process. */
+    private static final int MAX_DEPTH = 100;
+
     private final JsonFactory factory;
 
-    /** With Jackson's own limits, which keep a document from filling the stack. */
+    /** With Jackson's own limits, except for the depth. */
     public JsonTrees() {
-        this(StreamReadConstraints.defaults());
+        this(StreamReadConstraints.builder().maxNestingDepth(MAX_DEPTH).build());
     }
 
     /** @param limits of the documents that it reads */

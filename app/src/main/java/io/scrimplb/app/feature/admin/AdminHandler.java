@@ -23,6 +23,12 @@ final class AdminHandler {
     /** In a query. Further ones are ignored. */
     private static final int MAX_PARAMETERS = 64;
 
+    /** Of the headers that resources read. A longer one is ignored. */
+    private static final int MAX_HEADER_CHARS = 1_000;
+
+    /** No public resource has parameters. */
+    private static final URI NO_QUERY = URI.create("/");
+
     private static final String READINESS = "/readyz";
 
     /** Longest body that a client may send without a token: enough for a login. */
@@ -100,19 +106,24 @@ final class AdminHandler {
                     "this needs the role " + page.access().role() + ", and the token of " + caller.name()
                             + " has the role " + caller.access().role());
         }
+        // The head may be large, so nothing keeps it.
+        String method = request.method().name();
+        Optional<String> ifMatch = Optional.ofNullable(request.headers().get(HttpHeaderNames.IF_MATCH));
+        Map<String, String> headers = headers(request, path);
+        URI query = everybody ? NO_QUERY : target;
         return new Admission(
                 reads ? 0 : everybody ? MAX_PUBLIC_BODY_BYTES : AdminConnection.MAX_BODY_BYTES,
                 body -> page.responder()
                         .answer(new AdminRequest(
-                                request.method().name(),
+                                method,
                                 path,
                                 match.get().variables(),
-                                parameters(target),
-                                Optional.ofNullable(request.headers().get(HttpHeaderNames.IF_MATCH)),
+                                parameters(query),
+                                ifMatch,
                                 body,
                                 client,
                                 caller,
-                                headers(request))));
+                                headers)));
     }
 
     private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {
@@ -142,9 +153,9 @@ final class AdminHandler {
                 : Caller.ANYBODY;
     }
 
-    private Map<String, String> headers(HttpRequest request) {
+    private Map<String, String> headers(HttpRequest request, String path) {
         Map<String, String> headers = new HashMap<>();
-        if (published) {
+        if (published && path.equals(Resource.LOGIN)) {
             // A login says in headers of its choice who the user is.
             request.headers()
                     .forEach(line -> headers.merge(
@@ -153,7 +164,7 @@ final class AdminHandler {
         }
         for (String name : List.of("accept", "accept-encoding", "last-event-id")) {
             String value = request.headers().get(name);
-            if (value != null) {
+            if (value != null && value.length() <= MAX_HEADER_CHARS) {
                 headers.put(name, value);
             }
         }

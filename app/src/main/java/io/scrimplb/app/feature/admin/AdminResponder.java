@@ -10,6 +10,7 @@ import io.scrimplb.proxy.filter.RequestInfo;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.http.HttpHeader;
 import java.io.ByteArrayOutputStream;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -17,9 +18,9 @@ import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Serves the resources of the admin address inside the proxy, for the domain of the console. There every client needs a token of the API,
@@ -28,6 +29,9 @@ import java.util.function.Consumer;
 public final class AdminResponder implements Responder, AutoCloseable {
     /** Requests that wait for the check of their token, which takes microseconds. Further ones get 503. */
     static final int MAX_WAITING = 512;
+
+    /** The objects of one header line, besides its characters. */
+    private static final long HEADER_BYTES = 160;
 
     private final Worker worker = Worker.named("console");
     private final Worker pages = Worker.named("console-pages");
@@ -48,8 +52,7 @@ public final class AdminResponder implements Responder, AutoCloseable {
 
     @Override
     public void respond(Call call) {
-        Exchange exchange = new Exchange(call);
-        exchange.onWorker(exchange::admit);
+        new Exchange(call).start(call);
     }
 
     @Override
@@ -61,20 +64,35 @@ public final class AdminResponder implements Responder, AutoCloseable {
 
     /** One request. Its steps alternate between the event loop of the proxy and the worker. */
     private final class Exchange {
-        private final Call call;
-        private final RequestInfo request;
+        private final InetAddress client;
+        private final long headBytes;
         private final ByteArrayOutputStream body = new ByteArrayOutputStream(0);
 
+        /** Null after the close. The call has the head, which then counts in no budget, however long this waits in a queue. */
+        private volatile @Nullable Call open;
+
         Exchange(Call call) {
-            this.call = call;
-            this.request = call.request();
+            this.client = call.request().client();
+            this.headBytes = call.request().headers().stream()
+                            .mapToLong(one -> HEADER_BYTES
+                                    + one.name().length()
+                                    + one.value().length())
+                            .sum()
+                    + 4L * call.request().target().length();
+            this.open = call;
         }
 
         /** Called on the event loop. */
-        void onWorker(Runnable step) {
+        void start(Call call) {
+            call.holdMemory(headBytes);
+            call.onClose(() -> open = null);
+            onWorker(call, this::admit);
+        }
+
+        private void onWorker(Call call, Runnable step) {
             if (waiting.incrementAndGet() > MAX_WAITING) {
                 waiting.decrementAndGet();
-                send(Reply.BUSY);
+                send(call, Reply.BUSY);
                 return;
             }
             worker.execute(() -> {
@@ -83,30 +101,38 @@ public final class AdminResponder implements Responder, AutoCloseable {
             });
         }
 
-        /** @return false if the proxy is closed */
-        private boolean onLoop(Runnable step) {
+        /** @return false if the call or the proxy is closed */
+        private boolean onLoop(Consumer<Call> step) {
+            Call call = open;
+            if (call == null) {
+                return false;
+            }
             try {
-                call.execute(step);
+                call.execute(() -> step.accept(call));
                 return true;
             } catch (RejectedExecutionException closed) {
                 return false;
             }
         }
 
-        void admit() {
+        private void admit() {
+            Call admitted = open;
+            if (admitted == null) {
+                return;
+            }
             try {
-                Admission admission = handler.admit(head(), request.client());
+                Admission admission = handler.admit(head(admitted.request()), client);
                 if (admission.takesBody()) {
-                    onLoop(() -> read(admission));
+                    onLoop(call -> read(call, admission));
                 } else {
                     answer(admission);
                 }
             } catch (RequestRefusedException refusal) {
-                onLoop(() -> send(refusal.reply()));
+                onLoop(call -> send(call, refusal.reply()));
             }
         }
 
-        private HttpRequest head() throws RequestRefusedException {
+        private HttpRequest head(RequestInfo request) throws RequestRefusedException {
             try {
                 var head = new DefaultHttpRequest(
                         HttpVersion.HTTP_1_1, HttpMethod.valueOf(request.method()), request.target());
@@ -117,10 +143,10 @@ public final class AdminResponder implements Responder, AutoCloseable {
             }
         }
 
-        private void read(Admission admission) {
+        private void read(Call call, Admission admission) {
             call.read(part -> {
                 if (!part.hasRemaining()) {
-                    onWorker(() -> answer(admission));
+                    onWorker(call, () -> answer(admission));
                     return;
                 }
                 try {
@@ -128,10 +154,10 @@ public final class AdminResponder implements Responder, AutoCloseable {
                     byte[] bytes = new byte[part.remaining()];
                     part.get(bytes);
                     body.writeBytes(bytes);
-                    call.holdMemory(2L * body.size());
-                    read(admission);
+                    call.holdMemory(headBytes + 2L * body.size());
+                    read(call, admission);
                 } catch (RequestRefusedException tooLong) {
-                    send(tooLong.reply());
+                    send(call, tooLong.reply());
                 }
             });
         }
@@ -139,13 +165,13 @@ public final class AdminResponder implements Responder, AutoCloseable {
         private void answer(Admission admission) {
             HandlerResult result = admission.answer().apply(body.toByteArray());
             if (result instanceof Reply reply) {
-                onLoop(() -> send(reply));
-            } else if (!((HandlerResult.Later) result).request(reply -> onLoop(() -> send(reply)))) {
-                onLoop(() -> send(Reply.BUSY));
+                onLoop(call -> send(call, reply));
+            } else if (!((HandlerResult.Later) result).request(reply -> onLoop(call -> send(call, reply)))) {
+                onLoop(call -> send(call, Reply.BUSY));
             }
         }
 
-        private void send(Reply reply) {
+        private void send(Call call, Reply reply) {
             Map<String, String> headers = new HashMap<>(AdminConnection.SECURITY_HEADERS);
             headers.put("Content-Type", reply.contentType());
             headers.put("Cache-Control", "no-store");
@@ -161,40 +187,39 @@ public final class AdminResponder implements Responder, AutoCloseable {
                             .toList(),
                     stream == null ? reply.body().length : -1);
             if (stream == null) {
-                call.holdMemory(reply.body().length);
-                write(reply.body(), 0);
+                call.holdMemory(headBytes + reply.body().length);
+                write(call, reply.body(), 0);
             } else {
-                begin(stream);
+                begin(call, stream);
             }
         }
 
-        private void write(byte[] bytes, int from) {
+        private void write(Call call, byte[] bytes, int from) {
             int length = Math.min(bytes.length - from, AdminConnection.PIECE_BYTES);
             call.write(ByteBuffer.wrap(bytes, from, length));
             if (from + length < bytes.length) {
-                call.whenWritable(() -> write(bytes, from + length));
+                call.whenWritable(() -> write(call, bytes, from + length));
             }
         }
 
         /** A stream has the same limits as at the admin address. */
-        private void begin(Consumer<Reply.ResponseStream> stream) {
-            Object source = ConnectionLimits.source(new InetSocketAddress(request.client(), 0));
-            AtomicBoolean open = new AtomicBoolean(true);
-            Worker.Scheduled end = worker.after(AdminConnection.STREAM, () -> onLoop(call::end));
-            worker.execute(() -> streams.enter(source, this).ifPresent(oldest -> oldest.onLoop(oldest.call::end)));
+        private void begin(Call call, Consumer<Reply.ResponseStream> stream) {
+            Object source = ConnectionLimits.source(new InetSocketAddress(client, 0));
+
+            Worker.Scheduled end = worker.after(AdminConnection.STREAM, () -> onLoop(Call::end));
+            worker.execute(() -> streams.enter(source, this).ifPresent(oldest -> oldest.onLoop(Call::end)));
             call.onClose(() -> {
-                open.set(false);
+                open = null;
                 end.cancel();
                 worker.execute(() -> streams.leave(source, this));
             });
-            worker.execute(() -> stream.accept(text -> open.get()
-                    && onLoop(() -> {
-                        if (call.isWritable()) {
-                            call.write(StandardCharsets.UTF_8.encode(text));
-                        } else {
-                            call.end();
-                        }
-                    })));
+            worker.execute(() -> stream.accept(text -> onLoop(same -> {
+                if (call.isWritable()) {
+                    call.write(StandardCharsets.UTF_8.encode(text));
+                } else {
+                    call.end();
+                }
+            })));
         }
     }
 }

@@ -36,4 +36,7 @@ public record Resource(String method, String path, Access access, Handler handle
 
     /** Tells a client who it is. It is public, but a token counts if there is one. */
     public static final String SESSION = "/api/v1/session";
+
+    /** On the domain of the console, behind its login. Only this resource gets all headers. */
+    public static final String LOGIN = "/login";
 }

@@ -127,6 +127,8 @@ final class ConsoleLoginTest {
                         .status())
                 .isEqualTo(403);
         assertThat(lb.admin("POST" + SESSION, " ".repeat(3_000), "").status()).isEqualTo(413);
+        assertThat(ask("POST" + SESSION, "[".repeat(900) + "]".repeat(900)).body())
+                .contains("not JSON");
         assertThat(lb.plain(HOST, "GET /").headers("Location"))
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 
