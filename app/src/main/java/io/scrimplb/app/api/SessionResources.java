@@ -108,7 +108,7 @@ public final class SessionResources {
             return reply.completeOnTimeout(Reply.BUSY, WAIT_SECONDS, TimeUnit.SECONDS)
                     .exceptionallyCompose(SessionResources::refusal);
         };
-        return new Resource(method, path, access, limited);
+        return Resource.late(method, path, access, limited);
     }
 
     private boolean enter(Long client) {
