@@ -440,10 +440,8 @@ public final class JGroupsMembership implements Membership {
 
     private void seedsRead() {
         stack.discovery().seedsRead();
-        if (joined.isDone() && missesLoadBalancer()) {
-            stack.merger().searchNow();
-        }
         if (joined.isDone() && searches()) {
+            stack.merger().searchNow();
             diagnosis.othersMissing(seedReader.seeds());
         }
     }

@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  * of views at once, is answered, and is forwarded to the coordinator of that partition.
  *
  * <p>A merge leaves out members that join while it runs, or that answer too late. They keep a view whose coordinator is
- * alive, so they never form a partition of their own. Each of them takes part in the next merge by itself.
+ * alive, so they never form a partition of their own. Each of them takes part in the next merge by itself. So does a
+ * backend that still follows the process which a load balancer has replaced, without waiting for the other backends.
  */
 final class PartitionMerger extends MERGE3 {
     /** Time for answers to arrive before views are compared, ms. */
@@ -126,7 +127,7 @@ final class PartitionMerger extends MERGE3 {
         if (id == null || id.getCreator() == null || mine == null) {
             return;
         }
-        boolean leftOut = isLeftOut(sender, id, mine);
+        boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
         // JGroups asks one member for each view id, and none that has the id of its own view.
         super.addInfo(sender, leftOut ? new ViewId(sender, id.getId()) : id, name, address);
         if (address == null) {
@@ -150,6 +151,17 @@ final class PartitionMerger extends MERGE3 {
                 && due(rules.restricted(sender) ? lastRestrictedIntroduction : lastIntroduction)) {
             addressOf(coordinator).ifPresent(this::report);
         }
+    }
+
+    /** Whether a backend is missing from this view, and its coordinator was an earlier process at the address of a load balancer in it. */
+    private static boolean followsPredecessor(Address member, Address coordinator, View mine) {
+        return !mine.containsMember(member)
+                && !MemberAddress.isLoadBalancer(member)
+                && MemberAddress.isLoadBalancer(coordinator)
+                && !mine.containsMember(coordinator)
+                && mine.getMembers().stream()
+                        .filter(MemberAddress::isLoadBalancer)
+                        .anyMatch(present -> addressOf(present).equals(addressOf(coordinator)));
     }
 
     /** Whether a member is missing from this view, although its coordinator is in it and its view is not newer. */
@@ -189,7 +201,7 @@ final class PartitionMerger extends MERGE3 {
         boolean restricted = rules.restricted(sender);
         boolean followsOneOfMine = !sender.equals(theirs.getCreator()) && mine.containsMember(theirs.getCreator());
         boolean sameId = theirs.getViewId().equals(mine.getViewId());
-        if (followsOneOfMine && (restricted || sameId)) {
+        if ((followsOneOfMine && (restricted || sameId)) || followsPredecessor(sender, theirs.getCreator(), mine)) {
             view_rsps.add(sender, onlyItself(sender, theirs, mine));
         } else if (!restricted || rules.plausible(theirs.getMembersRaw(), mine)) {
             view_rsps.add(sender, theirs);

@@ -1,5 +1,10 @@
 package io.scrimplb.membership.jgroups;
 
+import java.net.InetSocketAddress;
+import java.util.UUID;
+import org.junit.jupiter.params.provider.CsvSource;
+import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.app.orchestrator.scaling.Simulation.Node;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -82,6 +87,27 @@ class OverlappingViewsTest extends ClusterTest {
 
         awaitOneView(seed, backend);
         awaitAnnounced(seed, backend, announcement(1, "blog"));
+    }
+
+    /** The other backend became the coordinator, could not reach this one behind its NAT, and went on to the new load balancer alone. */
+    @ParameterizedTest
+    @CsvSource({"SECRET, true", "JOIN_TOKEN, true", "JOIN_TOKEN, false"})
+    void backendThatStillFollowsALoadBalancerThatIsGoneComesBack(Proof proof, boolean atTheSameAddress) throws Exception {
+        Node seed = seed();
+        Node other = backend("web-1", proof);
+        Node left = backend("web-2", proof);
+        awaitOneView(seed, other, left);
+        InetSocketAddress at = seed.membership().view().self().address();
+        Address gone = MemberAddress.create(
+                UUID.randomUUID(), Role.LOAD_BALANCER, "gone", atTheSameAddress ? at : new InetSocketAddress(at.getAddress(), RefusingAddress.portForLater()));
+        long before = number(seed);
+
+        install(viewOf(before + GAP, seed, other), seed, other);
+        views(left).installView(View.create(gone, before + 2 * GAP, gone, address(other), address(left)));
+
+        awaitOneView(seed, other, left);
+        left.membership().announce(announcement(1, "blog"));
+        awaitAnnounced(seed, left, announcement(1, "blog"));
     }
 
     @Test

@@ -127,6 +127,8 @@ final class ConsoleLoginTest {
                         .status())
                 .isEqualTo(403);
         assertThat(lb.admin("POST" + SESSION, " ".repeat(3_000), "").status()).isEqualTo(413);
+        assertThat(ask("POST" + SESSION, "[".repeat(900) + "]".repeat(900)).body())
+                .contains("not JSON");
         assertThat(lb.plain(HOST, "GET /").headers("Location"))
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 
@@ -258,6 +260,11 @@ final class ConsoleLoginTest {
         assertThat(lb.admin("POST" + SESSION, login.formatted("anna"), "").status())
                 .isEqualTo(200);
         assertThat(ticket("operator")).isNotEmpty();
+
+        // A login may give a viewer the name of an operator.
+        lb.reload("console: {operators: {users: {bob: " + HASH + "}}}");
+        assertThat(lb.admin("POST" + SESSION, login.formatted("bob"), "").status())
+                .isEqualTo(200);
     }
 
     @Test
