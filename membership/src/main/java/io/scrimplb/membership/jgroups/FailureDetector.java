@@ -1,8 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
-import org.jgroups.protocols.VERIFY_SUSPECT2;
 import io.scrimplb.membership.transport.MemberAddress;
-import org.jspecify.annotations.Nullable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +15,10 @@ import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.FailureDetection;
 import org.jgroups.protocols.FailureDetection.HeartbeatHeader;
+import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.util.MessageBatch;
 import org.jgroups.util.TimeScheduler;
+import org.jspecify.annotations.Nullable;
 
 /**
  * JGroups' failure detection with two changes. Heartbeats go between {@link HeartbeatPartners}, at intervals that

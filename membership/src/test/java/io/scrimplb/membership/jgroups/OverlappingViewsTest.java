@@ -1,10 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import java.net.InetSocketAddress;
-import java.util.UUID;
-import org.junit.jupiter.params.provider.CsvSource;
-import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.app.orchestrator.scaling.Simulation.Node;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -19,7 +14,9 @@ import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -28,6 +25,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.awaitility.core.ThrowingRunnable;
 import org.jgroups.Address;
@@ -41,6 +39,7 @@ import org.jgroups.util.MutableDigest;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
@@ -92,14 +91,18 @@ class OverlappingViewsTest extends ClusterTest {
     /** The other backend became the coordinator, could not reach this one behind its NAT, and went on to the new load balancer alone. */
     @ParameterizedTest
     @CsvSource({"SECRET, true", "JOIN_TOKEN, true", "JOIN_TOKEN, false"})
-    void backendThatStillFollowsALoadBalancerThatIsGoneComesBack(Proof proof, boolean atTheSameAddress) throws Exception {
+    void backendThatStillFollowsALoadBalancerThatIsGoneComesBack(Proof proof, boolean atTheSameAddress)
+            throws Exception {
         Node seed = seed();
         Node other = backend("web-1", proof);
         Node left = backend("web-2", proof);
         awaitOneView(seed, other, left);
         InetSocketAddress at = seed.membership().view().self().address();
         Address gone = MemberAddress.create(
-                UUID.randomUUID(), Role.LOAD_BALANCER, "gone", atTheSameAddress ? at : new InetSocketAddress(at.getAddress(), RefusingAddress.portForLater()));
+                UUID.randomUUID(),
+                Role.LOAD_BALANCER,
+                "gone",
+                atTheSameAddress ? at : new InetSocketAddress(at.getAddress(), RefusingAddress.portForLater()));
         long before = number(seed);
 
         install(viewOf(before + GAP, seed, other), seed, other);
