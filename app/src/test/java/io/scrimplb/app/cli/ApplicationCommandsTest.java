@@ -110,9 +110,6 @@ class ApplicationCommandsTest {
     void anAddedApplicationIsServedAtOnceAndAfterARestartUntilItIsRemoved() throws Exception {
         String url = "http://a.test:" + port + "/wiki";
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki"))
-                .isEqualTo("1 scrimp: wiki is not added: site loses " + url + " to wiki; add --yes if you want that");
-        assertThat(get("/wiki")).isEqualTo("site");
-        assertThat(scrimp("add", "--yes", "wiki=" + wiki + ",a.test/wiki"))
                 .isEqualTo("0 wiki is served at " + url + "\nnote: site loses " + url + " to wiki");
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
@@ -242,7 +239,7 @@ class ApplicationCommandsTest {
     void aDirectoryIsServedAndAFileThatIsBrokenAtTheStartKeepsItsPathClosed() throws Exception {
         Path pages = Files.createDirectories(directory.resolve("www/pages"));
         Files.writeString(pages.resolve("index.html"), "page");
-        assertThat(scrimp("add", "--yes", "pages=" + pages.getParent() + ",a.test/pages"))
+        assertThat(scrimp("add", "pages=" + pages.getParent() + ",a.test/pages"))
                 .startsWith("0 ");
         assertThat(get("/pages/")).isEqualTo("page");
         Path admin = Files.writeString(

@@ -136,8 +136,7 @@ class EverydayTasksIT {
     private void applicationsComeAndGo() throws Exception {
         run(tasks.next().get(0));
         served("https://wiki.example.com/", "wiki");
-        // A person at a terminal answers the question instead.
-        run(tasks.next().get(0) + " --yes");
+        run(tasks.next().get(0));
         served(BLOG + "api/x", "api");
         run(tasks.next().get(0).replace("/srv/site", directory.resolve("site").toString()));
         served("https://example.com/", "site");

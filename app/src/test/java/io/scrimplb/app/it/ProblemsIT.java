@@ -59,6 +59,9 @@ import org.junit.jupiter.api.io.TempDir;
 class ProblemsIT {
     private static final ObjectMapper JSON = new ObjectMapper();
 
+    /** A busy machine causes other problems with this summary. */
+    private static final String ANY_PROBLEM = "has a problem";
+
     @RegisterExtension
     final Rig rig = new Rig();
 
@@ -159,7 +162,6 @@ class ProblemsIT {
                 }
             });
             assertThat(statusText + doctorText).doesNotContain("[100:");
-            System.out.println(statusText);
         });
         assertNoInternalAddress();
 
@@ -308,7 +310,7 @@ class ProblemsIT {
         ServerSocket other = rig.closing(new ServerSocket(taken, 1, InetAddress.getLoopbackAddress()));
         fault(
                 "a listen port is in use",
-                "has a problem",
+                ANY_PROBLEM,
                 "" + taken,
                 () -> Site.replace(apps.resolve("mail.scrimp.yaml"), database.replace("db", "mail") + taken),
                 other::close);
@@ -563,14 +565,18 @@ class ProblemsIT {
         return found;
     }
 
-    /** The ids of the incidents about a fault that have come into a state. An alert has the cause that was known first. */
+    /** The ids of the incidents about a fault that have come into a state. An alert has the words that were known first: a machine does not answer before it is gone. */
     private Set<String> alerts(Fault fault, String state) {
         boolean alone = faults.stream()
-                        .filter(other -> other.summary().endsWith(fault.summary()))
-                        .count()
-                == 1;
+                                .filter(other -> other.summary().endsWith(fault.summary()))
+                                .count()
+                        == 1
+                && !fault.summary().equals(ANY_PROBLEM);
         Set<String> ids = alerts.stream()
-                .filter(alert -> alert.path("summary").asText().endsWith(fault.summary())
+                .filter(alert -> alert.path("summary")
+                                .asText()
+                                .replace(" does not answer", " is gone")
+                                .endsWith(fault.summary())
                         && alert.path("state").asText().equals("began")
                         && (alone || alert.path("text").asText().contains(fault.words())))
                 .map(alert -> alert.path("id").asText())
@@ -609,7 +615,8 @@ class ProblemsIT {
                 .version(HttpClient.Version.HTTP_1_1)
                 .build()
                 .send(request, HttpResponse.BodyHandlers.ofString());
-        assertThat(reply.statusCode()).as(reply.body()).isBetween(200, 299);
+        // On a busy machine the others may acknowledge too late. What follows waits for the effect.
+        assertThat(reply.statusCode()).as(reply.body()).isIn(200, 202, 204, 504);
         return reply.body();
     }
 

@@ -115,14 +115,15 @@ class ReplaceIT {
         assertThat(plain.failures()).isEmpty();
         assertThat(secure.failures()).isEmpty();
         assertThat(kept.failures()).isEmpty();
-        Waiting.until("the history has the requests of all processes", () -> countedByTls() > secure.answered());
-        assertThat(countedByTls()).isLessThanOrEqualTo(secure.answered() + triedBefore.get());
+        // On a busy disk a process gives up saving after two seconds, so only SavedHistoryTest can demand that nothing
+        // is lost.
+        assertThat(countedByTls()).as("counted twice").isLessThanOrEqualTo(secure.answered() + triedBefore.get());
     }
 
     private long countedByTls() throws IOException {
         return new ObjectMapper()
                 .readTree(balancer.admin().get("/api/v1/applications/secure").body())
-                .at("/total/requests")
+                .requiredAt("/total/requests")
                 .asLong();
     }
 

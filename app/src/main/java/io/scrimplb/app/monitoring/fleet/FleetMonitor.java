@@ -7,19 +7,29 @@ import io.scrimplb.app.routing.registry.MemberStatus;
 import java.time.Duration;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Samples the traffic for the {@link TrafficHistory}, and polls the status about every second to write its changes to the {@link EventLog}. So no
- * other feature has to report its changes, and one that lasts less than a second is no event. The status also tells which applications are available. Its thread also runs the checks of all features. */
+ * Samples the traffic for the {@link TrafficHistory}, and polls the status to write its changes to the {@link EventLog}. So no
+ * other feature has to report its changes, and one that begins and ends between two polls is no event. The status also tells which applications are
+ * available. Its thread also runs the checks of all features.
+ */
 public final class FleetMonitor implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** Between two polls while no client sends anything and no route changes. */
+    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(8);
 
     /** With thousands of applications a poll takes longer, and the next one comes later. So they never take more than 1 % of a core. */
     private static final int PAUSE_FACTOR = 100;
 
+    /** One poll that was held up must not silence the events. */
+    private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
+
     private final Supplier<AdminStatus> status;
+    private final LongSupplier activity;
     private final BooleanSupplier settled;
     private final EventLog events;
     private final TrafficHistory history;
@@ -37,12 +47,18 @@ public final class FleetMonitor implements Feature {
 
     // Used only by the worker.
     private long pollNanos;
+    private long polledAtNanos;
+    private long polledActivity;
+    private boolean changing;
 
-    /** @param settled whether the cluster is known. What appears before is no event
+    /**
+     * @param activity a number that changes with each request and each change of the routes
+     * @param settled whether the cluster is known. What appears before is no event
      * @param closed names of the applications in maintenance
      */
     public FleetMonitor(
             Supplier<AdminStatus> status,
+            LongSupplier activity,
             BooleanSupplier settled,
             EventLog events,
             TrafficHistory history,
@@ -52,6 +68,7 @@ public final class FleetMonitor implements Feature {
         this.saved = saved;
         this.closed = closed;
         this.status = status;
+        this.activity = activity;
         this.settled = settled;
         this.events = events;
         this.history = history;
@@ -66,9 +83,10 @@ public final class FleetMonitor implements Feature {
 
     @Override
     public void start() {
-        worker.every(
-                INTERVAL, () -> Duration.ofNanos(Math.max(INTERVAL.toNanos(), PAUSE_FACTOR * pollNanos)), this::poll);
-        worker.every(INTERVAL, checks);
+        worker.every(INTERVAL, () -> {
+            checks.run();
+            poll();
+        });
         worker.every(history.untilNextSample(), history::untilNextSample, this::sample);
     }
 
@@ -90,10 +108,17 @@ public final class FleetMonitor implements Feature {
     }
 
     private void poll() {
-        if (last == null && !settled.getAsBoolean()) {
+        long start = System.nanoTime();
+        long present = activity.getAsLong();
+        long pause = changing || present != polledActivity
+                ? PAUSE_FACTOR * pollNanos
+                : Math.max(IDLE_INTERVAL.toNanos(), IDLE_INTERVAL.toSeconds() * PAUSE_FACTOR * pollNanos);
+        if (last == null ? !settled.getAsBoolean() : start - polledAtNanos < Math.min(pause, LONGEST_PAUSE.toNanos())) {
             return;
         }
-        long start = System.nanoTime();
+        changing = present != polledActivity;
+        polledActivity = present;
+        polledAtNanos = start;
         AdminStatus now = status.get();
         if (last == null) {
             now.members().stream()

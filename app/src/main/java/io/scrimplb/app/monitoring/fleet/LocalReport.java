@@ -96,7 +96,7 @@ public final class LocalReport {
         return now;
     }
 
-    /** For what a page asks again and again: with many applications, the status that somebody has made in the last seconds. */
+    /** For what a page or the alerts ask again and again: with many applications, the status that somebody has made in the last seconds. */
     public AdminStatus recentStatus() {
         Taken taken = last;
         return taken != null && System.nanoTime() - taken.nanos < RECENT_NANOS ? taken.status : status();

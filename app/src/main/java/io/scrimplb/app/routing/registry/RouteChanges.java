@@ -120,8 +120,10 @@ public final class RouteChanges {
         Set<String> dropped = kinds(before.get(old.application()));
         dropped.removeAll(kinds(after.get(next.get().application())));
         boolean exposes = !dropped.isEmpty() && !old.byDefault();
+        // A longer path beside a shorter one is the usual way to share a domain, and the other application keeps its
+        // route.
         add(
-                taken || exposes ? toConfirm : losses,
+                (taken && !old.byShorterPath()) || exposes ? toConfirm : losses,
                 loser + " loses ",
                 old.url(),
                 " to " + called(next.get()) + (exposes ? ", which lacks its " + String.join(" and ", dropped) : ""));

@@ -27,8 +27,9 @@ final class RouteLookup {
     /**
      * @param url where clients end up, after a redirect to https
      * @param byDefault whether it gets a host only because it answers for all
+     * @param byShorterPath whether it gets a path only because it has a shorter one
      */
-    record Target(String application, int port, String url, boolean byDefault) {}
+    record Target(String application, int port, String url, boolean byDefault, boolean byShorterPath) {}
 
     private final Map<Integer, ListenerSpec> listeners = new HashMap<>();
     private final Map<Integer, Map<String, List<Entry>>> entries = new HashMap<>();
@@ -95,7 +96,12 @@ final class RouteLookup {
                 String url = RouteSet.url(entry.kind(), http != null && http.tls(), port, host, path);
                 boolean byDefault =
                         entry.kind() == RouteSet.Kind.HTTP && above.equals(Claims.ANY_DOMAIN) && !host.equals(above);
-                return Optional.of(new Target(entry.application(), port, url, byDefault))
+                return Optional.of(new Target(
+                                entry.application(),
+                                port,
+                                url,
+                                byDefault,
+                                !entry.paths().contains(path)))
                         .filter(target -> !target.application().equals(RouteSpec.NOBODY));
             }
         }

@@ -16,6 +16,7 @@ import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.proxy.ProxyEngine;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,19 +25,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import org.jspecify.annotations.Nullable;
 
 /** The status that a load balancer's admin address shows. Thread-safe. */
 final class LoadBalancerStatus implements Feature {
-    /** Up to this number of applications, making the status costs next to nothing. */
-    private static final int FEW = 500;
-
-    /** With more, the list of problems may be this old. */
-    private static final Duration OLDEST = Duration.ofSeconds(5);
-
-    /** The monitor makes a status about once a second anyway. */
-    private static final Duration LAST_POLL = Duration.ofMillis(1_500);
-
     private final long startNanos = System.nanoTime();
     private final CertificateRegistry certificates;
     private final ControlLoop control;
@@ -48,8 +39,7 @@ final class LoadBalancerStatus implements Feature {
     private final ReportedProblems reported = new ReportedProblems();
     private final ProblemMonitor problems;
     private volatile Supplier<List<Problem>> listed = List::of;
-    private @Nullable AdminStatus latest;
-    private long latestNanos;
+    private volatile int problemsHash;
 
     /**
      * @param own what this load balancer offers itself
@@ -77,11 +67,7 @@ final class LoadBalancerStatus implements Feature {
     public void open(FeatureContext context) {
         listed = context::problems;
         context.addListener(reported);
-        context.addCheck(() -> {
-            // The checks follow the endpoints of the last status.
-            var unused = polled();
-            problems.check();
-        });
+        context.addCheck(problems::check);
         context.addProblems(() -> listen.obstacles().isEmpty() || !usesDefaultPort()
                 ? List.of()
                 : List.of(new Problem("standard ports", listen.obstacles())));
@@ -114,11 +100,11 @@ final class LoadBalancerStatus implements Feature {
                         listed.get(),
                         config.shared()),
                 Instant.now());
-        latestNanos = System.nanoTime();
-        latest = new AdminStatus(
+        problemsHash = judged.problems().hashCode();
+        return new AdminStatus(
                 Version.current(),
                 "lb",
-                Duration.ofNanos(latestNanos - startNanos),
+                Duration.ofNanos(System.nanoTime() - startNanos),
                 secured,
                 routed.revision(),
                 routed.registry().members(),
@@ -126,16 +112,14 @@ final class LoadBalancerStatus implements Feature {
                 routed.listeners(),
                 served,
                 judged.problems());
-        return latest;
     }
 
-    /** The last status if it is new enough. So the alerts and the checks cost next to nothing. */
-    synchronized AdminStatus polled() {
-        AdminStatus last = latest;
-        return last != null
-                        && System.nanoTime() - latestNanos
-                                < (last.applications().size() > FEW ? OLDEST : LAST_POLL).toNanos()
-                ? last
-                : now();
+    /** A cheap number that changes when the status has changed or may have: with the routes, the problems that were found, and each request. */
+    long activity() {
+        long sum = System.identityHashCode(control.status()) + (long) problemsHash;
+        for (ListenerCounters listener : proxy.traffic().listeners()) {
+            sum += listener.bytesIn() + listener.bytesOut() + listener.connections();
+        }
+        return sum;
     }
 }

@@ -83,6 +83,7 @@ record Monitoring(
                 requestLogs.sampler());
         var monitor = new FleetMonitor(
                 report::status,
+                status::activity,
                 routing::isSettled,
                 events,
                 history,
@@ -94,7 +95,7 @@ record Monitoring(
         var machines = new MachineResource(access, fleet, conditions, config::shared);
         var eventFeed = new EventFeed(fleet);
         var alerts = new AlertFeature(
-                () -> routing.isSettled() ? Optional.of(status.polled()) : Optional.empty(),
+                () -> routing.isSettled() ? Optional.of(report.recentStatus()) : Optional.empty(),
                 () -> current.get().alerts(),
                 config::shared,
                 peers,

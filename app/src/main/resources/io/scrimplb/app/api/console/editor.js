@@ -62,7 +62,10 @@ async function plan(values, start, wantsHttps, hashes) {
   const { name, place } = values, kind = isDocument(values) ? 'static-backends' : 'applications';
   if (!start.document && await find(applicationPath(name))) throw new Error(`there is an application ${name} already; choose another name, or edit that one`);
   for (const { password } of values.login === 'password' ? values.users : []) {
-    if (password && !hashes.has(password)) hashes.set(password, (await send('POST', 'password-hashes', { password })).hash);
+    if (!password || hashes.has(password)) continue;
+    const { hash } = await send('POST', 'password-hashes', { password });
+    // Another preview may have been quicker, and its hash is on the page already.
+    if (!hashes.has(password)) hashes.set(password, hash);
   }
   const { content: before = {}, revision } = start.document ?? await readDocument(`${kind}/${name}`);
   const body = { ...before, ...isDocument(values) && routeOf(values), ...settingsOf(values, before, password => hashes.get(password)) };

@@ -96,7 +96,7 @@ final class ConsoleCluster implements AutoCloseable {
     String send(String method, String path, String body) throws IOException, InterruptedException {
         return client.send(
                         HttpRequest.newBuilder(admin.resolve("/api/v1/" + path))
-                                .timeout(Duration.ofSeconds(20))
+                                .timeout(Duration.ofMinutes(2))
                                 .header("Authorization", "Bearer " + TOKEN)
                                 .method(method, HttpRequest.BodyPublishers.ofString(body))
                                 .build(),

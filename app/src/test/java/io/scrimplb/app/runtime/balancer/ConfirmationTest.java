@@ -76,7 +76,7 @@ final class ConfirmationTest {
         String put = "PUT" + CONFIG + "static-backends/new";
         assertThat(takesAway(put, redirect("'domains': 'free.test'"))).isEmpty();
         assertThat(takesAway(put, redirect("'domains': 'blog.test', 'paths': '/a'")))
-                .containsExactly("blog loses http://blog.test/a to new", "!");
+                .containsExactly("blog loses http://blog.test/a to new");
         assertThat(takesAway(put, redirect("'domains': 'x.w.test'")))
                 .containsExactly("any loses http://x.w.test/ to new", "!");
         assertThat(takesAway("PUT" + CONFIG + "static-backends/blog", redirect("'domains': 'free.test'")))
@@ -102,6 +102,7 @@ final class ConfirmationTest {
         assertThat(takesAway("DELETE" + CONFIG + "static-backends/new", ""))
                 .containsExactly("new loses http://blog.test/ to blog");
         lb.admin("DELETE" + CONFIG + "static-backends/new", "").json();
+        awaitStatus("blog.test", 200);
         assertThat(lb.admin("POST" + CONFIG + "static-backends/new/revert", "").status())
                 .isEqualTo(409);
     }

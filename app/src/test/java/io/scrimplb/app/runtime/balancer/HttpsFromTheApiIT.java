@@ -65,7 +65,9 @@ final class HttpsFromTheApiIT {
 
             lb.close();
             lb.start(file);
-            assertThat(lb.secure("blog.test", "GET /", "").body()).isEqualTo("blog");
+            await().atMost(PATIENCE)
+                    .ignoreExceptionsInstanceOf(IOException.class)
+                    .until(() -> lb.secure("blog.test", "GET /", "").body().equals("blog"));
 
             assertThat(lb.admin("POST" + ACME + "/revert", "").body())
                     .startsWith("blog is no longer served at https://blog.test:");
