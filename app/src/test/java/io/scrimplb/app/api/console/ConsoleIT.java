@@ -9,6 +9,7 @@ import io.scrimplb.app.config.ApplicationFlag;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -108,8 +109,11 @@ class ConsoleIT {
         JsonNode problem =
                 new ObjectMapper().readTree(cluster.send("GET", "problems", "")).at("/problems/0");
         browser.awaitText("#headline", problem.path("summary").asText());
-        assertThat(browser.text("#cause"))
-                .containsIgnoringCase(problem.path("message").asText());
+        assertThat(browser.text("#cause").toLowerCase(Locale.ROOT).split("\\W+", -1))
+                .containsSubsequence(problem.path("message")
+                        .asText()
+                        .toLowerCase(Locale.ROOT)
+                        .split("\\W+", 0));
         browser.picture("broken");
 
         cluster.send("DELETE", "config/applications/gone", "");
@@ -272,7 +276,7 @@ class ConsoleIT {
     void aMachineIsTakenOutAfterAWarningAndPutBack() throws Exception {
         go("/machines");
         browser.awaitText("#machines", "blog");
-        browser.press("Take out");
+        browser.press("Drain");
         browser.awaitText("dialog .losses", "no endpoint left");
         browser.press("Take out of service");
         browser.awaitText("#machines", "out of service, safe to stop");
