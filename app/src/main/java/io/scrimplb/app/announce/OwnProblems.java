@@ -43,6 +43,7 @@ final class OwnProblems implements Feature, MembershipEvents {
     // Only for the thread of the checks.
     private @Nullable Announcement followed;
     private Map<Application, List<InetSocketAddress>> places = Map.of();
+    private int watched;
     private MemberProblems sent = MemberProblems.NONE;
 
     OwnProblems(
@@ -82,7 +83,16 @@ final class OwnProblems implements Feature, MembershipEvents {
         Announcement now = announcer.announcement();
         boolean moved = viewChanged;
         viewChanged = false;
-        if (moved || followed == null || followed.revision() != now.revision()) {
+        boolean changed = moved || followed == null || followed.revision() != now.revision();
+        if (!changed
+                && others.isEmpty()
+                && sent.problems().isEmpty()
+                && !ports.isBusy(System.nanoTime())
+                && places.size() == watched
+                && sent.targets().equals(local.targets())) {
+            return;
+        }
+        if (changed) {
             followed = now;
             places = new LinkedHashMap<>();
             now.applications().stream()
@@ -90,7 +100,7 @@ final class OwnProblems implements Feature, MembershipEvents {
                             one.hasPort() && !one.isStopped() && !local.ports().contains(one.applicationPort()))
                     .forEach(one -> places.put(one, placesOf(one)));
         }
-        silent = places.isEmpty() ? List.of() : look();
+        silent = look();
         List<MemberProblems.Entry> entries = new ArrayList<>();
         others.stream()
                 .filter(one -> one.endpoint().isEmpty()
@@ -137,6 +147,7 @@ final class OwnProblems implements Feature, MembershipEvents {
                 expected.put(application, at);
             }
         });
+        watched = expected.size();
         var unused = ports.look(new HashSet<>(expected.values()), System.nanoTime());
         List<MemberProblems.Entry> found = new ArrayList<>();
         expected.forEach((application, at) -> {

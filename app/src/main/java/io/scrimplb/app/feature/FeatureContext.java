@@ -7,6 +7,7 @@ import io.scrimplb.app.process.Problems;
 import io.scrimplb.membership.EventFanOut;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.seed.io.FailureLog;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
@@ -115,6 +116,11 @@ public final class FeatureContext {
     }
 
     private static <T> List<T> all(List<Supplier<List<T>>> sources) {
-        return sources.stream().flatMap(source -> source.get().stream()).toList();
+        // An idle process does this every second, and a stream for each source would be most of the cost.
+        List<T> all = new ArrayList<>();
+        for (Supplier<List<T>> source : sources) {
+            all.addAll(source.get());
+        }
+        return List.copyOf(all);
     }
 }

@@ -66,6 +66,7 @@ public final class PortWatch<T> {
     private final boolean once;
     private final Map<T, Target> targets = new HashMap<>();
     private final Map<T, Silence> silent = new ConcurrentHashMap<>();
+    private boolean skipped;
     private CompletableFuture<?> probing = CompletableFuture.completedFuture(true);
 
     /**
@@ -93,6 +94,16 @@ public final class PortWatch<T> {
         return Collections.unmodifiableMap(silent);
     }
 
+    /** Whether a {@link #look} at the same programs as before has anything to do or to tell. */
+    public synchronized boolean isBusy(long nowNanos) {
+        for (Target target : targets.values()) {
+            if (!target.done && nowNanos - target.dueNanos >= 0) {
+                return true;
+            }
+        }
+        return skipped || !silent.isEmpty();
+    }
+
     /**
      * Looks at those that are due, and forgets all that are not named. Call it about once a second. Never waits for the network.
      *
@@ -101,7 +112,8 @@ public final class PortWatch<T> {
     public synchronized CompletableFuture<?> look(Set<T> wanted, long nowNanos) {
         targets.keySet().retainAll(wanted);
         silent.keySet().retainAll(wanted);
-        if (!probing.isDone()) {
+        skipped = !probing.isDone();
+        if (skipped) {
             return probing;
         }
         Map<String, Map<Integer, List<InetAddress>>> tables = new HashMap<>();

@@ -31,6 +31,9 @@ public final class Problems implements Supplier<List<Problem>> {
 
     /** Takes everything that is wrong now. Keeps the order, and drops repetitions. */
     public synchronized Change set(Collection<Problem> all) {
+        if (all.isEmpty() && present.isEmpty()) {
+            return new Change(List.of(), List.of());
+        }
         Map<Key, Problem> next = new LinkedHashMap<>();
         for (Problem problem : all) {
             Key key = Key.of(problem);

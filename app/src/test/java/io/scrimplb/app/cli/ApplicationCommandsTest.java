@@ -292,11 +292,23 @@ class ApplicationCommandsTest {
         assertThat(run(there, "add", "files=" + apps + ",b.test"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");
+        AdminClient admin = AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
+        assertThat(admin.patch(
+                                "/api/v1/config/applications/site",
+                                "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
+                                PATIENCE)
+                        .ok())
+                .isTrue();
+        await().atMost(PATIENCE).until(() -> !get("/").equals("site"));
         assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki"))
                 .startsWith("1 ")
-                .contains("site loses");
+                .contains("site loses", "which lacks its allow list");
         assertThat(run(there, "add", "-y", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
         assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(admin.patch("/api/v1/config/applications/site", "{\"filters\": null}", PATIENCE)
+                        .ok())
+                .isTrue();
         assertThat(directory.resolve("backend/backend/applications.json"))
                 .content()
                 .contains("wiki=" + wiki);

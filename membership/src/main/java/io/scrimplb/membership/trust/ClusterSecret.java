@@ -50,6 +50,8 @@ public final class ClusterSecret {
 
     private volatile @Nullable KeyPair authorityKey;
 
+    private volatile @Nullable String fingerprint;
+
     private ClusterSecret(String text, boolean generated) {
         this.text = text;
         this.generated = generated;
@@ -143,7 +145,12 @@ public final class ClusterSecret {
 
     /** As {@link CredentialRef#authority} of everything that is signed with this secret. The first call takes up to half a second. */
     public String fingerprint() {
-        return authority().fingerprint();
+        String known = fingerprint;
+        if (known == null) {
+            known = authority().fingerprint();
+            fingerprint = known;
+        }
+        return known;
     }
 
     KeyPair authorityKey() {

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -143,7 +144,10 @@ public final class TrafficHistory {
     synchronized void sample(long nowNanos) {
         long now = clock.instant().getEpochSecond();
         add(takeServed());
-        TrafficSample sample = new TrafficSample(traffic, nowNanos);
+        // In a large cluster, most applications have never had a request.
+        Set<String> used = meter.used();
+        used.addAll(applications.keySet());
+        TrafficSample sample = new TrafficSample(traffic, nowNanos, used::contains);
         Map<String, TrafficStats> figures = sample.all();
         figures.remove(ConsoleConfig.UPSTREAM);
         recent = figures.values().stream().reduce(new TrafficStats(), TrafficStats::add);

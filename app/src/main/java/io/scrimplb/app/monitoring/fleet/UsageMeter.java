@@ -3,8 +3,10 @@ package io.scrimplb.app.monitoring.fleet;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.IdentityHashMap;
 import java.util.Map;
+import java.util.Set;
 
 /** Reads what the applications have served since the last reading. Not thread-safe. */
 final class UsageMeter {
@@ -26,6 +28,13 @@ final class UsageMeter {
 
     UsageMeter(TrafficCounters traffic) {
         this.traffic = traffic;
+    }
+
+    /** The applications that have ever had a request, as of the last reading. */
+    Set<String> used() {
+        Set<String> names = new HashSet<>();
+        readings.keySet().forEach(counters -> names.add(counters.application()));
+        return names;
     }
 
     /** By application, with {@link RequestCounters#NO_APPLICATION} for requests without one. Those that have served nothing are missing. */

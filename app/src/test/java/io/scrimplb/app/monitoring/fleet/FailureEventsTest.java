@@ -41,6 +41,9 @@ final class FailureEventsTest {
         RequestCounters of = counters.computeIfAbsent(balancer, key -> {
             RequestCounters made = new RequestCounters("blog", "443", 1);
             fleet.get(balancer).traffic.requests.add(made);
+            ApplicationCounters usage = new ApplicationCounters("blog", 1);
+            usage.request(0);
+            fleet.get(balancer).traffic.applications.add(0, usage);
             return made;
         });
         for (int sample = 0; sample < samples; sample++) {
