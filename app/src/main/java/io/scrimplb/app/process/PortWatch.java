@@ -30,6 +30,9 @@ public final class PortWatch<T> {
     /** The same for one that does not. */
     static final Duration WHILE_MISSING = Duration.ofSeconds(2);
 
+    /** Between two probes of another host, whatever it answers. Firewalls count them: {@code ufw limit} refuses the sixth in 30 s. */
+    static final Duration OTHER_HOST = Duration.ofSeconds(8);
+
     /** Programs to which one {@link #look} connects. With many, each has its turn less often. */
     static final int MAX_PROBED = 32;
 
@@ -191,10 +194,11 @@ public final class PortWatch<T> {
             target.misses = 0;
             target.done = once;
             // All at the same time, so that one reading of the table serves them.
-            target.dueNanos = nowNanos + PERIOD.toNanos() - Math.floorMod(nowNanos, PERIOD.toNanos());
+            long period = (target.local.isEmpty() ? OTHER_HOST : PERIOD).toNanos();
+            target.dueNanos = nowNanos + period - Math.floorMod(nowNanos, period);
         } else if (++target.misses >= MISSES) {
             silent.put(program, new Silence(result, target.instead));
-            target.dueNanos = nowNanos + WHILE_MISSING.toNanos();
+            target.dueNanos = nowNanos + (target.local.isEmpty() ? OTHER_HOST : WHILE_MISSING).toNanos();
         }
     }
 }

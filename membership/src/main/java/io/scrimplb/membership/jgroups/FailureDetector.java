@@ -1,5 +1,8 @@
 package io.scrimplb.membership.jgroups;
 
+import org.jgroups.protocols.VERIFY_SUSPECT2;
+import io.scrimplb.membership.transport.MemberAddress;
+import org.jspecify.annotations.Nullable;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +33,8 @@ import org.jgroups.util.TimeScheduler;
 final class FailureDetector extends FailureDetection {
     /** Checks for each heartbeat interval. More checks notice a hang more precisely. */
     private static final int CHECKS_PER_HEARTBEAT = 2;
+
+    private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
 
     private final Runnable whenChanged;
     private final ClusterIntervals.Smoothed intervals = new ClusterIntervals.Smoothed();
@@ -86,7 +91,10 @@ final class FailureDetector extends FailureDetection {
     }
 
     @Override
-    public Object up(Message msg) {
+    public @Nullable Object up(Message msg) {
+        if (isVerificationByOutsider(msg)) {
+            return null;
+        }
         clearSuspicion(msg.getSrc());
         if (isHeartbeat(msg)) {
             answer(msg.getSrc());
@@ -96,6 +104,7 @@ final class FailureDetector extends FailureDetection {
 
     @Override
     public void up(MessageBatch batch) {
+        batch.removeIf(this::isVerificationByOutsider, true);
         clearSuspicion(batch.sender());
         if (batch.anyMatch(this::isHeartbeat)) {
             answer(batch.sender());
@@ -171,6 +180,18 @@ final class FailureDetector extends FailureDetection {
 
     private List<Address> watched() {
         return HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
+    }
+
+    /**
+     * Whether another backend, which is not in this view, asks whether this backend lives. It has lost its load balancers, and waits for a
+     * new view from this one. None will come, and an answer would keep it from making its own.
+     */
+    private boolean isVerificationByOutsider(Message message) {
+        return message.getHeader(VERIFY_ID) != null
+                && !everybody.isEmpty()
+                && !everybody.contains(message.getSrc())
+                && !MemberAddress.isLoadBalancer(message.getSrc())
+                && !MemberAddress.isLoadBalancer(local_addr);
     }
 
     /** Whether a message is a heartbeat that needs an answer. Answers have the OOB flag. */

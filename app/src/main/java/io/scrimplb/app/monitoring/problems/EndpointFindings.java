@@ -3,8 +3,10 @@ package io.scrimplb.app.monitoring.problems;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
+import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberProblems;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -16,10 +18,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Why endpoints do not work, from all that knows something, at one moment. Not thread-safe. */
 final class EndpointFindings {
+    /** What a tenant may call a directory or socket. It becomes a part of headlines. */
+    private static final Pattern PATH = Pattern.compile("(unix:)?/[\\w./-]{0,100}");
+
     private final ReportedProblems reported;
     private final Map<String, String> ofProxy;
     private final Function<EndpointStatus, Optional<String>> ofWatch;
@@ -29,6 +35,8 @@ final class EndpointFindings {
 
     /** The entries that are about an application which their member offers, with the handle of that member. */
     private final Set<Map.Entry<String, MemberProblems.Entry>> placed = new HashSet<>();
+
+    private final List<ApplicationStatus> applications;
 
     /**
      * An endpoint with what is known against it.
@@ -45,11 +53,13 @@ final class EndpointFindings {
      */
     EndpointFindings(
             List<MemberStatus> all,
+            List<ApplicationStatus> applications,
             ReportedProblems reported,
             Map<String, String> ofProxy,
             Function<EndpointStatus, Optional<String>> ofWatch,
             Map<String, Instant> before) {
         this.before = before;
+        this.applications = applications;
         this.reported = reported;
         this.ofProxy = ofProxy;
         this.ofWatch = ofWatch;
@@ -65,24 +75,31 @@ final class EndpointFindings {
             if (entry.kind().equals(Subject.APPLICATION) && entry.name().equals(UpstreamSpec.localName(application))) {
                 placed.add(Map.entry(endpoint.member(), entry));
                 if (entry.endpoint().isEmpty()) {
-                    notes = Stream.concat(notes.stream(), Stream.of(entry.message()))
+                    notes = Stream.concat(notes.stream(), Stream.of(ReportedProblems.quoted(member, entry.message())))
                             .toList();
                 } else if (entry.endpoint()
                         .equals(endpoint.name().isEmpty() ? Integer.toString(port(endpoint)) : endpoint.name())) {
-                    silent = entry.message();
+                    silent = ReportedProblems.quoted(member, entry.message());
                 }
             }
         }
         String target = report.targets().isEmpty() || !endpoint.name().isEmpty()
                 ? null
                 : report.targets().get(port(endpoint));
-        EndpointStatus named = target == null ? endpoint : endpoint.serving(target);
+        EndpointStatus named = target == null
+                        || (ReportedProblems.isTenant(member)
+                                && !PATH.matcher(target).matches())
+                ? endpoint
+                : endpoint.serving(target);
         if (isOutOfService(endpoint) || endpoint.isHeld() || endpoint.facts().containsKey(EndpointFact.WAITING)) {
             return new Judged(named, "", notes);
         }
         boolean unfit = endpoint.facts().containsKey(EndpointFact.EJECTED)
                 || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
-        // The member knows best.
+        // The member knows best. But behind a NAT it would not help to listen on the other address.
+        if (member != null && silent.startsWith(EndpointProblems.ELSEWHERE)) {
+            silent = reported.nat(member).orElse(silent);
+        }
         if (!silent.isEmpty()) {
             return new Judged(unfit ? named : silent(application, named), silent, notes);
         }
@@ -128,6 +145,28 @@ final class EndpointFindings {
         return reported.of(member).problems().stream()
                 .filter(entry -> entry.endpoint().isEmpty() && !placed.contains(Map.entry(member.handle(), entry)))
                 .toList();
+    }
+
+    /**
+     * Makes a broken file a problem of its application, so that this does not look fine. The member has to offer that application, and to
+     * be the operator's.
+     *
+     * @param said the subject that the member has given it
+     */
+    Problem placeFile(MemberStatus member, Subject said, Problem problem) {
+        Claims claims = member.claims();
+        boolean offered = said.kind().equals(Subject.APPLICATION_FILE)
+                && !said.name().isEmpty()
+                && (member.self() || (claims != null && claims.isOperator()))
+                && applications.stream()
+                        .filter(one -> one.name().equals(said.name()))
+                        .flatMap(one -> one.endpoints().stream())
+                        .anyMatch(one -> one.member().equals(member.handle()));
+        // Two machines may have the same mistake.
+        return offered
+                ? problem.about(Subject.application(said.name()))
+                        .called(problem.condition() + ' ' + member.host(), problem.summary())
+                : problem;
     }
 
     /** Whether a problem of this load balancer's own machine has come with its report too. */

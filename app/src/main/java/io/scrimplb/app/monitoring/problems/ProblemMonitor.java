@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -40,6 +41,9 @@ public final class ProblemMonitor {
     /** The same for one tenant. */
     static final int MAX_OF_TENANT = 50;
 
+    /** Names of the operator's machines that are remembered. */
+    private static final int MAX_HOSTS = 1_000;
+
     /** The list, and the applications with what was found about their endpoints. */
     public record Result(List<ApplicationStatus> applications, List<Problem> problems) {}
 
@@ -49,6 +53,7 @@ public final class ProblemMonitor {
      * @param applications with the conditions of the proxy
      * @param causes as {@link EndpointProblems#causes}
      * @param listed the problems of all features
+     * @param absent names of the invited machines that are away and not revoked
      */
     public record State(
             List<MemberStatus> members,
@@ -56,13 +61,15 @@ public final class ProblemMonitor {
             List<CertificateStatus> certificates,
             Map<String, String> causes,
             List<Problem> listed,
-            SharedConfig shared) {}
+            SharedConfig shared,
+            Set<String> absent) {}
 
     private final ReportedProblems reported;
     private final HighErrorRate errorRate;
     private final UnaryOperator<String> readable;
     private final ApplicationProblems applications = new ApplicationProblems();
     private final Problems problems = new Problems();
+    private final Set<String> operatorHosts = new LinkedHashSet<>();
 
     /** The addresses that no member looks after. */
     private final PortWatch<String> unattended = new PortWatch<>(ProblemMonitor::parse, false);
@@ -96,7 +103,12 @@ public final class ProblemMonitor {
         Set<String> watched = new HashSet<>();
         Set<String> tried = new HashSet<>();
         EndpointFindings findings = new EndpointFindings(
-                state.members(), reported, state.causes(), endpoint -> watch(endpoint, watched, tried), silentSince);
+                state.members(),
+                state.applications(),
+                reported,
+                state.causes(),
+                endpoint -> watch(endpoint, watched, tried),
+                silentSince);
         Map<String, List<Judged>> endpoints = new HashMap<>();
         List<ApplicationStatus> judged = new ArrayList<>();
         for (ApplicationStatus application : state.applications()) {
@@ -116,6 +128,7 @@ public final class ProblemMonitor {
 
         Optional<MemberStatus> self =
                 state.members().stream().filter(MemberStatus::self).findFirst();
+        String machine = self.map(MemberStatus::host).orElse("this load balancer");
         List<Problem> all = new ArrayList<>();
         Map<String, List<Problem>> byApplication = new HashMap<>();
         for (Problem problem : state.listed()) {
@@ -129,7 +142,8 @@ public final class ProblemMonitor {
                         .computeIfAbsent(subject.name(), name -> new ArrayList<>())
                         .add(problem);
             } else {
-                all.add(problem);
+                all.add(self.map(own -> findings.placeFile(own, subject, problem.on(machine)))
+                        .orElse(problem));
             }
         }
         state.certificates()
@@ -140,7 +154,6 @@ public final class ProblemMonitor {
         ofApplications(state, judged, endpoints, byApplication, now, quota);
         all.addAll(quota.problems());
         all.removeIf(problem -> isWanted(problem, state.shared(), now));
-        String machine = self.map(MemberStatus::host).orElse("this load balancer");
         Map<String, String> names = all.isEmpty()
                 ? Map.of()
                 : state.members().stream()
@@ -187,7 +200,13 @@ public final class ProblemMonitor {
                                 .called(Problem.AWAY, name + " does not answer"));
             }
             if (backend) {
-                findings.rest(member).forEach(entry -> to.add(tenant, ReportedProblems.ofMachine(member, entry)));
+                findings.rest(member)
+                        .forEach(entry -> to.add(
+                                tenant,
+                                findings.placeFile(
+                                        member,
+                                        new Subject(entry.kind(), entry.name()),
+                                        ReportedProblems.ofMachine(member, entry))));
             }
         }
     }
@@ -199,10 +218,7 @@ public final class ProblemMonitor {
             Map<String, List<Problem>> listed,
             Instant now,
             Quota to) {
-        Set<String> present = state.members().stream()
-                .filter(member -> member.condition() != MemberStatus.Condition.AWAY)
-                .map(MemberStatus::host)
-                .collect(Collectors.toSet());
+        var machines = new ApplicationProblems.Machines(present(state.members()), state.absent());
         Set<String> down = new HashSet<>();
         for (ApplicationStatus application : judged) {
             String name = application.name();
@@ -210,16 +226,32 @@ public final class ProblemMonitor {
                     application,
                     endpoints.getOrDefault(name, List.of()),
                     listed.getOrDefault(name, List.of()),
-                    present)) {
+                    machines)) {
                 to.add(application.tenant(), problem);
                 if (problem.state().equals(Problem.DOWN)) {
                     down.add(name);
                 }
             }
         }
-        applications.finish(judged, present, now, to::add);
+        applications.finish(judged, machines, now, to::add);
         errorRate.find(
                 judged, down, System.nanoTime(), (application, problem) -> to.add(application.tenant(), problem));
+    }
+
+    /** The names of the machines in the cluster. A tenant that takes the name of an operator's machine does not hide that this one is away. */
+    private Set<String> present(List<MemberStatus> members) {
+        Set<String> present = new HashSet<>();
+        for (MemberStatus member : members) {
+            boolean operator = member.claims() != null && !ReportedProblems.isTenant(member);
+            if (operator && operatorHosts.add(member.host()) && operatorHosts.size() > MAX_HOSTS) {
+                operatorHosts.remove(operatorHosts.iterator().next());
+            }
+            if (member.condition() != MemberStatus.Condition.AWAY
+                    && (operator || !operatorHosts.contains(member.host()))) {
+                present.add(member.host());
+            }
+        }
+        return present;
     }
 
     /** A self-signed certificate is a problem of its listener. */
@@ -233,8 +265,7 @@ public final class ProblemMonitor {
                 ? ": put a valid certificate into that file, which is read again by itself"
                 : "";
         return certificate
-                .problem()
-                .filter(problem -> !problem.equals(CertificateStatus.BEING_ORDERED))
+                .fault()
                 .map(problem -> new Problem(new Subject("certificate", certificate.name()), problem + cure)
                         .as(valid ? Problem.Severity.WARNING : Problem.Severity.ERROR)
                         .called(
@@ -278,7 +309,8 @@ public final class ProblemMonitor {
                 kept.add(new Problem(
                                 new Subject("list", "of problems"),
                                 seen - kept.size() + " more are left out, and appear when others are solved")
-                        .called("full", "There are too many problems to list"));
+                        .warning()
+                        .called(Problem.FULL, "There are too many problems to list"));
             }
             return kept;
         }

@@ -237,7 +237,10 @@ public final class ChangeEffects {
     private Map<String, String> values(ApplicationDefaults defaults, String application) {
         Map<String, String> values = new LinkedHashMap<>();
         for (EffectiveValue value : defaults.values(application, own(application), ValueOrigin.DEFAULT)) {
-            values.put(value.path(), value.text());
+            // A new filter brings keys that it does not set.
+            if (!value.text().equals(EffectiveValue.NOT_SET)) {
+                values.put(value.path(), value.text());
+            }
         }
         return values;
     }
@@ -261,10 +264,20 @@ public final class ChangeEffects {
         Map<String, String> old = values(before, application);
         Map<String, String> now = values(after, application);
         List<FilterSpec> filters = filters(after, application, own(application));
-        if (!filters.equals(filters(before, application, own(application)))) {
+        List<FilterSpec> oldFilters = filters(before, application, own(application));
+        if (!filters.equals(oldFilters)) {
+            // The trial with the registry sees only those that are there. One that comes later would be public from its
+            // first request.
+            if (!application.isEmpty()
+                    && known.applications().stream()
+                            .noneMatch(one -> one.name().equals(application)
+                                    && !one.routes().isEmpty())) {
+                outages.addAll(RouteChanges.lostProtection(application, oldFilters, filters));
+            }
             checkLogins(object, filters, List.of());
             if (old.equals(now)) {
-                changes.add(object + ": a value of its filters changes that is not shown, such as a password");
+                changes.add(
+                        object + ": a value of its filters changes that is not shown, such as a password or a header");
             }
         }
         Set<String> paths = new TreeSet<>(old.keySet());

@@ -30,6 +30,8 @@ const EDITABLE = {
   headers: () => true,
   respond: respond => hasOnly(respond, 'status', 'location') && Boolean(respond.location),
 };
+/** The filters in front of which a new one goes. */
+const BEFORE = { allow: ['auth', 'respond'], auth: ['respond'] };
 const editable = (filters, kind) => listOf(filters).find(filter => hasOnly(filter, kind) && filter[kind] && EDITABLE[kind](filter[kind]));
 
 function headerRows(headers = {}) {
@@ -80,15 +82,19 @@ export function flagFields(flag) {
   const [first, ...routes] = flag.slice(flag.indexOf('=') + 1).split(',');
   const [, target, protocol = 'http', listenPort = ''] = /^(\/.*?|unix:.*?|[^/]*?)(?:(?<=^[^/]*)\/(\w+))?(?:@(\d+))?$/.exec(first);
   const distinct = pattern => [...new Set(routes.map(route => route.replace(pattern, '')).filter(Boolean))].join(', ');
-  return { target, protocol, listenPort, domains: distinct(/\/.*/), path: distinct(/^[^/]*/) };
+  const domains = distinct(/\/.*/), path = distinct(/^[^/]*/);
+  return { target, protocol, listenPort, domains, path, written: { domains, path, protocol, routes } };
 }
 
 const domainsOf = values => values.protocol === 'tcp' && values.place !== 'redirect' ? [] : words(values.domains);
 const pathsOf = values => speaksHttp(values) ? words(values.path).map(path => path.startsWith('/') ? path : `/${path}`) : [];
 
 export function flagOf(values) {
-  const { name, protocol, listenPort } = values, domains = domainsOf(values), paths = pathsOf(values);
-  const routes = (domains.length || !paths.length ? domains : ['']).flatMap(domain => (paths.length ? paths : ['']).map(path => domain + path));
+  const { name, protocol, listenPort, written } = values, domains = domainsOf(values), paths = pathsOf(values);
+  // The fields give each domain each path. A command may have paired them otherwise.
+  const untouched = written && ['domains', 'path', 'protocol'].every(key => written[key] === values[key]);
+  const routes = untouched ? written.routes
+    : (domains.length || !paths.length ? domains : ['']).flatMap(domain => (paths.length ? paths : ['']).map(path => domain + path));
   return [`${name}=${values.target.trim()}${protocol === 'http' ? '' : `/${protocol}`}${listenPort && `@${listenPort}`}`, ...routes].join(',');
 }
 
@@ -120,7 +126,9 @@ export function settingsOf(values, before, hashOf) {
   let filters = listOf(before.filters);
   for (const [kind, value] of Object.entries(wanted)) {
     const old = editable(filters, kind), now = value ? [{ [kind]: value }] : [];
-    filters = old ? filters.flatMap(filter => filter === old ? now : filter) : [...filters, ...now];
+    // Filters run in their order. Protection behind a filter that answers would never be asked.
+    const first = filters.findIndex(filter => BEFORE[kind]?.some(later => later in filter)), at = first < 0 ? filters.length : first;
+    filters = old ? filters.flatMap(filter => filter === old ? now : filter) : [...filters.slice(0, at), ...now, ...filters.slice(at)];
   }
   const health = { ...before.health, path: http && values.checkPath || undefined, interval: values.checkInterval || undefined };
   return { health: values.check && !redirect ? health : undefined, filters: orNothing(filters) };

@@ -2,15 +2,19 @@ package io.scrimplb.app.monitoring.fleet;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.certificates.CertificateSource;
+import io.scrimplb.app.certificates.CertificateStatus;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.MemberStatus.Condition;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
+import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -27,6 +31,7 @@ final class StatusChangesTest {
         final List<MemberStatus> members = new ArrayList<>();
         final List<ApplicationStatus> applications = new ArrayList<>();
         final List<Problem> problems = new ArrayList<>();
+        final List<CertificateStatus> certificates = new ArrayList<>();
 
         Look member(String name, Condition condition) {
             members.add(new MemberStatus(name, name, name, Role.BACKEND, name + ":9999", condition, false, null));
@@ -59,9 +64,14 @@ final class StatusChangesTest {
             return this;
         }
 
+        Look withoutCertificate(String why) {
+            certificates.add(new CertificateStatus("a.test", CertificateSource.ACME, List.of(), null, null, why, null));
+            return this;
+        }
+
         AdminStatus status() {
             return new AdminStatus(
-                    "1", "lb", Duration.ZERO, true, 1, members, applications, List.of(), List.of(), problems);
+                    "1", "lb", Duration.ZERO, true, 1, members, applications, List.of(), certificates, problems);
         }
     }
 
@@ -131,10 +141,45 @@ final class StatusChangesTest {
     }
 
     @Test
+    void anOrderOfACertificateIsToldOnlyWhenItFails() {
+        Look ordered = new Look().withoutCertificate(CertificateStatus.BEING_ORDERED);
+
+        assertThat(changes(new Look(), ordered)).isEmpty();
+        assertThat(changes(ordered, new Look().withoutCertificate("was refused")))
+                .containsExactly("certificate-failing, certificate a.test: was refused");
+    }
+
+    @Test
     void problemsAreToldWhenTheyBeginAndEnd() {
         Look bad = new Look().problem(new Subject("listener", "80"), "is in use");
 
         assertThat(changes(new Look(), bad)).containsExactly("problem-began, listener 80: is in use");
         assertThat(changes(bad, new Look())).containsExactly("problem-ended, listener 80: no longer: is in use");
+    }
+
+    @Test
+    void aTenantThatComesGoesAndReportsProblemsRemovesNoEventOfTheOperator() {
+        EventLog log = new EventLog(Clock.systemUTC());
+        log.add(ClusterEvent.info("problem-began", "listener 80", "the operator's"));
+        log.add(ClusterEvent.info("member-left", "backend web1", "the operator's"));
+
+        for (int i = 0; i < EventLog.CAPACITY; i++) {
+            Look there = new Look().problem(new Subject("backend", "t" + i), "is false");
+            there.members.add(new MemberStatus(
+                    "t" + i,
+                    "t" + i,
+                    "t",
+                    Role.BACKEND,
+                    "t:9999",
+                    Condition.CONFIRMED,
+                    false,
+                    new Claims(List.of("evil.test"), List.of())));
+            StatusChanges.between(new Look().status(), there.status()).forEach(log::add);
+            StatusChanges.between(there.status(), new Look().status()).forEach(log::add);
+        }
+
+        assertThat(log.since("").findValuesAsText("message"))
+                .filteredOn("the operator's"::equals)
+                .hasSize(2);
     }
 }

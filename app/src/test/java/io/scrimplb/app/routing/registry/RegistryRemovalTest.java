@@ -17,6 +17,7 @@ import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.TunnelMode;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,6 +32,20 @@ class RegistryRemovalTest {
     private static final String ADMIN_ROUTE = "8080 a.test /admin admin";
 
     private final TestCluster cluster = new TestCluster();
+
+    @Test
+    void revokingAMachineThatHasDiedForgetsItsApplications() {
+        cluster.backend("web", TestCluster.http("blog", "blog.test"));
+        cluster.die("web");
+        cluster.pass(Duration.ofSeconds(30));
+        assertThat(cluster.registry.status().applications())
+                .singleElement()
+                .satisfies(blog -> assertThat(blog.endpoints()).isEmpty());
+
+        var unused = cluster.registry.admitOnly(facts -> false);
+
+        assertThat(cluster.registry.status().applications()).isEmpty();
+    }
 
     private static Announcement complete(Application... applications) {
         return new Announcement(100, null, List.of(applications), false, TunnelMode.OFF, true);
