@@ -4,7 +4,6 @@ import java.net.InetSocketAddress;
 import java.util.UUID;
 import org.junit.jupiter.params.provider.CsvSource;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.app.orchestrator.scaling.Simulation.Node;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
