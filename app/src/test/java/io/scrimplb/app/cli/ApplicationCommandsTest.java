@@ -110,9 +110,6 @@ class ApplicationCommandsTest {
     void anAddedApplicationIsServedAtOnceAndAfterARestartUntilItIsRemoved() throws Exception {
         String url = "http://a.test:" + port + "/wiki";
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki"))
-                .isEqualTo("1 scrimp: wiki is not added: site loses " + url + " to wiki; add --yes if you want that");
-        assertThat(get("/wiki")).isEqualTo("site");
-        assertThat(scrimp("add", "--yes", "wiki=" + wiki + ",a.test/wiki"))
                 .isEqualTo("0 wiki is served at " + url + "\nnote: site loses " + url + " to wiki");
         assertThat(get("/wiki")).isEqualTo("wiki");
         assertThat(scrimp("add", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 ");
@@ -242,7 +239,7 @@ class ApplicationCommandsTest {
     void aDirectoryIsServedAndAFileThatIsBrokenAtTheStartKeepsItsPathClosed() throws Exception {
         Path pages = Files.createDirectories(directory.resolve("www/pages"));
         Files.writeString(pages.resolve("index.html"), "page");
-        assertThat(scrimp("add", "--yes", "pages=" + pages.getParent() + ",a.test/pages"))
+        assertThat(scrimp("add", "pages=" + pages.getParent() + ",a.test/pages"))
                 .startsWith("0 ");
         assertThat(get("/pages/")).isEqualTo("page");
         Path admin = Files.writeString(
@@ -295,11 +292,23 @@ class ApplicationCommandsTest {
         assertThat(run(there, "add", "files=" + apps + ",b.test"))
                 .startsWith("1 ")
                 .contains("only on the machine itself");
+        AdminClient admin = AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.empty());
+        assertThat(admin.patch(
+                                "/api/v1/config/applications/site",
+                                "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}",
+                                PATIENCE)
+                        .ok())
+                .isTrue();
+        await().atMost(PATIENCE).until(() -> !get("/").equals("site"));
         assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki"))
                 .startsWith("1 ")
-                .contains("site loses");
+                .contains("site loses", "which lacks its allow list");
         assertThat(run(there, "add", "-y", "wiki=" + wiki + ",a.test/wiki")).startsWith("0 wiki is served at ");
         assertThat(get("/wiki")).isEqualTo("wiki");
+        assertThat(admin.patch("/api/v1/config/applications/site", "{\"filters\": null}", PATIENCE)
+                        .ok())
+                .isTrue();
         assertThat(directory.resolve("backend/backend/applications.json"))
                 .content()
                 .contains("wiki=" + wiki);
