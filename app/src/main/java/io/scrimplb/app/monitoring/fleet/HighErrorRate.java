@@ -98,12 +98,13 @@ public final class HighErrorRate {
                 Rates rates = Rates.of(sample.application(name, 0));
                 boolean enough = known != null
                         || Math.round(rates.errors() * RecentPeriod.RATE.seconds(nowNanos)) >= FIRST_ERRORS;
-                judge(
-                                application,
-                                rates,
-                                sample.errors(name),
-                                endpoint -> Rates.of(sample.endpoint(name, endpoint.address())))
+                Function<EndpointStatus, Rates> ofEndpoint =
+                        endpoint -> Rates.of(sample.endpoint(name, endpoint.address()));
+                judge(application, rates, sample.errors(name), ofEndpoint)
                         .filter(problem -> enough)
+                        .map(problem -> known != null && keepsBlame(known.problem(), problem, application, ofEndpoint)
+                                ? known.problem()
+                                : problem)
                         .map(problem -> new Found(problem, nowNanos))
                         .or(() -> Optional.ofNullable(known)
                                 .filter(last -> (rates.requests() == 0 || rates.share() == 1)
@@ -114,6 +115,17 @@ public final class HighErrorRate {
                         });
             }
         }
+    }
+
+    /** In a quiet application the other endpoints often have no request to compare with. The blame stays until one of them fails too. */
+    private static boolean keepsBlame(
+            Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {
+        return now.endpoint().isEmpty()
+                && application.endpoints().stream()
+                        .filter(one -> rates.apply(one).errors() > 0)
+                        .map(EndpointStatus::address)
+                        .toList()
+                        .equals(List.of(before.endpoint()));
     }
 
     /** The message has no figures, so that it is the same wherever and whenever somebody reads it. */

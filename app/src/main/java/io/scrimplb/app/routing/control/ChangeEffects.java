@@ -286,7 +286,8 @@ public final class ChangeEffects {
             String from = old.getOrDefault(path, EffectiveValue.NOT_SET);
             String to = now.getOrDefault(path, EffectiveValue.NOT_SET);
             if (!from.equals(to)) {
-                changes.add(object + ": " + path + " is " + to + " instead of " + from);
+                changes.add(object + ": " + path + " is " + to
+                        + (from.equals(EffectiveValue.NOT_SET) ? "" : " instead of " + from));
             }
         }
     }

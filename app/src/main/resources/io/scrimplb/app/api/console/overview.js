@@ -147,7 +147,7 @@ function place({ redirect, problems = [], machines = [], endpoints, 'endpoint-co
   const names = machines.length ? machines : endpoints.map(one => one.label);
   const ready = endpoints.filter(one => one.state === 'fit' && !problems.some(problem => problem.endpoint === one.address)).length;
   return lines(names.length > 3 ? `${names.slice(0, 2).join(', ')} and others` : names.join(', '),
-    all > endpoints.length ? plural(all, 'endpoint') : all > 1 && `${ready} of ${all} fine`);
+    all > endpoints.length ? plural(all, 'endpoint') : all > 1 && `${ready} of ${all} up`);
 }
 
 function traffic(application) {

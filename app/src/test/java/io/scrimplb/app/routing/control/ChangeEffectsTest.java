@@ -118,8 +118,7 @@ final class ChangeEffectsTest {
         String users = "{'filters':[{'auth':{'users':{'anna':'$2b$10$%s'}}}]}";
         SharedConfig first = config("applications/blog", users.formatted("a".repeat(53)));
 
-        assertThat(effects(SharedConfig.EMPTY, first))
-                .containsExactly("blog: filters[0].auth.users.anna is ******** instead of (not set)");
+        assertThat(effects(SharedConfig.EMPTY, first)).containsExactly("blog: filters[0].auth.users.anna is ********");
         assertThat(effects(first, config("applications/blog", users.formatted("b".repeat(53)))))
                 .containsExactly(
                         "blog: a value of its filters changes that is not shown, such as a password or a header");
