@@ -118,7 +118,7 @@ public final class HighErrorRate {
     }
 
     /** In a quiet application the other endpoints often have no request to compare with. The blame stays until one of them fails too. */
-    private static boolean keepsBlame(
+    static boolean keepsBlame(
             Problem before, Problem now, ApplicationStatus application, Function<EndpointStatus, Rates> rates) {
         return now.endpoint().isEmpty()
                 && application.endpoints().stream()

@@ -152,8 +152,8 @@ final class ApplicationProblems {
             return "nobody offers an endpoint for it: unless another problem says why, start its container or its backend, or announce it again";
         }
         return machines.present().contains(machine)
-                ? machine + " offers no endpoint for it: start its container, unless another problem of " + machine
-                        + " says why; if that machine no longer has it, this ends within ten minutes"
+                ? machine + " offers no endpoint for it: start its container if it has one, unless another problem of "
+                        + machine + " says why; if that machine no longer has it, this ends within ten minutes"
                 : "its machine " + machine
                         + " is away: check that it runs, and start Scrimp there; if it is gone for good, "
                         + (machines.absent().contains(machine)

@@ -6,7 +6,7 @@ import { RecentEvents } from './events.js';
 import { ago, availability, capital, count, duration, moment, percent, plural } from './format.js';
 import { isHttp, Problems, Protection, Routes, stateOf, Totals } from './overview.js';
 import { RequestList } from './requests.js';
-import { applicationLink, Card, html, lines, Mark, named, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
+import { applicationLink, Card, html, lines, Mark, named, pace, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
 
 const isOut = ({ state }) => state === 'draining' || state === 'disabled';
 
@@ -102,7 +102,7 @@ function Summary({ application }) {
 }
 
 export function ApplicationPage({ route: { parts: [, name] } }) {
-  const { span } = useContext(Shared), resource = useResource(withQuery(applicationPath(name), { span }), 3000);
+  const { site, span } = useContext(Shared), resource = useResource(withQuery(applicationPath(name), { span }), pace(site));
   const application = resource.data;
   if (resource.error?.status === 404) {
     return html`

@@ -1,7 +1,7 @@
 // Bar charts. They show sums in place of rates, because a quiet application has a few requests an hour.
 import { withQuery } from './api.js';
 import { availability, bytes, clock, count, day, duration, exactClock, localTimes, plural, transfer } from './format.js';
-import { Card, Figures, html, Pending, Shared, Switch, useContext, useResource, useState } from './ui.js';
+import { Card, Figures, html, pace, Pending, Shared, Switch, useContext, useResource, useState } from './ui.js';
 
 const BARS = 45;
 
@@ -79,8 +79,8 @@ const MEASURES = {
 
 /** @param application its name; without it, all traffic */
 export function TrafficCard({ application }) {
-  const { span } = useContext(Shared), [key, setKey] = useState('requests'), measure = MEASURES[key];
-  const history = useResource(withQuery('history', { span, application }), 30000);
+  const { site, span } = useContext(Shared), [key, setKey] = useState('requests'), measure = MEASURES[key];
+  const history = useResource(withQuery('history', { span, application }), 8 * pace(site));
   const tick = span === '30d' ? day : clock, exact = { '15m': exactClock, '30d': time => `${day(time)}, ${clock(time)}` }[span] ?? clock;
   const bars = history.data && intervals(history.data).map(one => ({
     value: one[key], failed: key === 'requests' ? one.errors : 0, tick: tick(one.from), marked: one.marks.length > 0,

@@ -9,11 +9,9 @@ import { BansPage, CertificatesPage, TokensPage } from './lists.js';
 import { MachinesPage } from './machines.js';
 import { RequestsPage } from './requests.js';
 import {
-  currentRoute, Failure, Field, html, Mark, Notice, Page, Pending, render, Shared, SPANS, useEffect, useEvent, useFields, useRef,
-  useResource, useSettled, useState,
+  currentRoute, Failure, Field, html, Mark, Notice, pace, Page, Pending, render, Shared, SPANS, useEffect, useEvent, useFields,
+  useRef, useResource, useSettled, useState,
 } from './ui.js';
-
-const MANY = 200; // applications; with more, the overview is read less often
 
 const NAVIGATION = [
   ['', 'Overview', OverviewPage],
@@ -58,8 +56,7 @@ function Console({ session, route, onLogOut }) {
   const [section, title, Shown] = pageOf(route.parts), address = route.parts.join('/'), main = useRef();
   const rows = Shown === OverviewPage
     ? { filter: route.query.filter, offset: PAGE_SIZE * Math.max(0, Math.floor(route.query.page) - 1 || 0), limit: PAGE_SIZE } : { limit: 1 };
-  const overview = useResource(useSettled(withQuery('overview', { span, ...rows }), 150),
-    answer => answer.totals.applications > MANY ? 10000 : 3000);
+  const overview = useResource(useSettled(withQuery('overview', { span, ...rows }), 150), pace);
   const site = overview.data, lost = overview.error, state = site && headline(site, lost);
 
   useEffect(() => { document.title = `${Shown === OverviewPage && state ? state.text : title} \u00b7 Scrimp LB`; });

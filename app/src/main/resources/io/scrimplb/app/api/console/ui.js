@@ -10,6 +10,9 @@ export const html = htm.bind(preact.h);
 export const Shared = preact.createContext();
 export const useCanChange = () => useContext(Shared).session.role === 'operator';
 
+/** The ms between two readings of the overview: 3 s up to 200 applications, 15 s from 1,000 on, because each reading passes over all. */
+export const pace = site => Math.min(15000, Math.max(3000, 15 * site.totals.applications));
+
 export const SPANS = { '15m': '15 minutes', '1h': 'hour', '24h': '24 hours', '30d': '30 days' };
 
 /** The address after the '#': its parts, and the parameters. */

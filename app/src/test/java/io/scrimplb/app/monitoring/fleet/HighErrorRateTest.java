@@ -41,6 +41,22 @@ final class HighErrorRateTest {
     }
 
     @Test
+    void theBlameStaysWhileTheOthersAreIdleAndEndsWhenTheyFailToo() {
+        endpoint("a:80", 6, 0, Map.of());
+        endpoint("b:80", 4, 4, Map.of());
+        Problem blaming = judge(4, Map.of()).orElseThrow();
+        var shop = new ApplicationStatus("shop", "http", List.of(), List.copyOf(endpoints.keySet()), null);
+
+        endpoint("a:80", 0, 0, Map.of());
+        assertThat(HighErrorRate.keepsBlame(blaming, judge(4, Map.of()).orElseThrow(), shop, endpoints::get))
+                .isTrue();
+
+        endpoint("a:80", 6, 6, Map.of());
+        assertThat(HighErrorRate.keepsBlame(blaming, judge(10, Map.of()).orElseThrow(), shop, endpoints::get))
+                .isFalse();
+    }
+
+    @Test
     void noEndpointIsBlamedIfAllFailAlike() {
         endpoint("a:80", 2, 1, Map.of());
         endpoint("b:80", 8, 4, Map.of());
