@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Compares two specs as their clients see them: who answers where, and behind which protection. It knows none of the rules by which the
- * registry has made them, so it also finds a longer path that hides a shorter one, and what falls to a wildcard.
+ * registry has made them. So it also finds a longer path that hides a shorter one, and what falls to a wildcard.
  */
 public final class RouteChanges {
     /** Further lines are only counted. */
