@@ -2,7 +2,9 @@ package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.listener.Listeners;
 import io.scrimplb.proxy.tls.TlsContextFactory;
+import io.scrimplb.proxy.transport.DatagramState;
 import io.scrimplb.proxy.transport.InheritedSockets;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
 import java.net.InetSocketAddress;
 import java.util.HashSet;
@@ -18,6 +20,9 @@ import java.util.Set;
  * <p>The proxy that leaves calls {@link #offer}, and {@link #shareOnly} when the other one accepts connections. Then it can be
  * drained. The proxy that comes calls {@link #inherit}, and, when it can serve clients, {@link #accept}. When the other one has
  * left, it calls {@link #shareOnly} without an address.
+ *
+ * <p>Only one of them may read a UDP port, because the datagrams of a client belong together. So the proxy that leaves calls {@link
+ * #handOver} when the other one accepts connections, and that one then calls {@link #takeOver}. In between, datagrams wait in the kernel.
  */
 public final class SocketHandover {
     private final Object lock;
@@ -42,9 +47,9 @@ public final class SocketHandover {
      * The file descriptors of all listeners, by address. From now on, closing a listener does not disturb another process that
      * has them.
      */
-    public Map<InetSocketAddress, List<Integer>> offer() {
+    public Map<ListenAddress, List<Integer>> offer() {
         synchronized (lock) {
-            Map<InetSocketAddress, List<Integer>> descriptors = new LinkedHashMap<>();
+            Map<ListenAddress, List<Integer>> descriptors = new LinkedHashMap<>();
             listeners.forEachOpen((address, sockets) -> {
                 sockets.share(true);
                 descriptors.put(address, sockets.descriptors());
@@ -54,16 +59,16 @@ public final class SocketHandover {
     }
 
     /** Sets at which addresses another process listens too. */
-    public void shareOnly(Set<InetSocketAddress> addresses) {
+    public void shareOnly(Set<ListenAddress> addresses) {
         synchronized (lock) {
             listeners.forEachOpen((address, sockets) -> sockets.share(addresses.contains(address)));
         }
     }
 
     /** Addresses at which another process listens too. */
-    public Set<InetSocketAddress> shared() {
+    public Set<ListenAddress> shared() {
         synchronized (lock) {
-            Set<InetSocketAddress> shared = new HashSet<>();
+            Set<ListenAddress> shared = new HashSet<>();
             listeners.forEachOpen((address, sockets) -> {
                 if (sockets.shared()) {
                     shared.add(address);
@@ -87,7 +92,7 @@ public final class SocketHandover {
      * @param sockets file descriptors by address. Listeners with the same address take them instead of binding. Empty if there is no
      *     other proxy
      */
-    public void inherit(Map<InetSocketAddress, List<Integer>> sockets, List<byte[]> ticketKeys) {
+    public void inherit(Map<ListenAddress, List<Integer>> sockets, List<byte[]> ticketKeys) {
         synchronized (lock) {
             if (!sockets.isEmpty()) {
                 listeners.inherit(new InheritedSockets(sockets));
@@ -103,6 +108,30 @@ public final class SocketHandover {
         synchronized (lock) {
             listeners.acceptInherited();
             listeners.closeInherited();
+        }
+    }
+
+    /**
+     * Stops reading UDP ports.
+     *
+     * @param served addresses at which the other proxy listens too
+     * @return what it needs to go on at each of them. The descriptors still belong to this process
+     */
+    public Map<InetSocketAddress, DatagramState> handOver(Set<ListenAddress> served) {
+        synchronized (lock) {
+            return listeners.handOver(served);
+        }
+    }
+
+    /**
+     * Reads the UDP ports from now on.
+     *
+     * @param before from {@link #handOver} of the other proxy, with copies of the descriptors. Empty if that proxy has died, or if this one
+     *     takes back what it has handed over
+     */
+    public void takeOver(Map<InetSocketAddress, DatagramState> before) {
+        synchronized (lock) {
+            listeners.takeOver(before);
         }
     }
 

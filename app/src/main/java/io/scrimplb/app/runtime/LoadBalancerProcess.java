@@ -4,6 +4,7 @@ import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.process.StartException;
 import io.scrimplb.app.process.Version;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.handover.DatagramHandover;
 import io.scrimplb.app.process.handover.HandoverException;
 import io.scrimplb.app.process.handover.HandoverServer;
 import io.scrimplb.app.process.handover.HandoverState;
@@ -18,14 +19,15 @@ import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.app.runtime.warmup.WarmUp;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -97,7 +99,8 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     private static LoadBalancer start(LoadedConfig config, HandoverState handedOver, boolean cold)
             throws StartException {
         Set<Integer> ports = handedOver.sockets().keySet().stream()
-                .map(InetSocketAddress::getPort)
+                .filter(listener -> !listener.udp())
+                .map(listener -> listener.address().getPort())
                 .collect(Collectors.toSet());
         return LoadBalancer.start(
                 config,
@@ -175,9 +178,10 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
             }
             next.replaced(before::isAlive);
             next.proxy().handover().accept();
-            if (!before.hasEnded()) {
-                before.dismiss(next.proxy().handover().shared());
-            }
+            DatagramHandover datagrams = before.hasEnded()
+                    ? DatagramHandover.NONE
+                    : before.dismiss(next.proxy().handover().shared());
+            next.proxy().handover().takeOver(datagrams.ports());
             next.proxy().handover().shareOnly(Set.of());
             return next;
         } catch (StartException | HandoverException | RuntimeException | Error e) {
@@ -283,7 +287,12 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     }
 
     @Override
-    public void replaced(Set<InetSocketAddress> served) {
+    public DatagramHandover handOver(Set<ListenAddress> served) {
+        return new DatagramHandover(running.proxy().handover().handOver(served));
+    }
+
+    @Override
+    public void replaced(Set<ListenAddress> served) {
         running.proxy().handover().shareOnly(served);
         signals.retire();
     }
@@ -292,6 +301,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     @Override
     public void resume() {
         LoadBalancer before = running;
+        before.proxy().handover().takeOver(Map.of());
         String logged = "";
         for (int attempt = 1; !signals.isOver(); attempt++) {
             String fault;
@@ -331,8 +341,23 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         if (done) {
             running = next;
             next.proxy().handover().accept();
-            before.proxy().handover().shareOnly(next.proxy().handover().shared());
+            Set<ListenAddress> served = next.proxy().handover().shared();
+            next.proxy()
+                    .handover()
+                    .takeOver(
+                            copy(new DatagramHandover(before.proxy().handover().handOver(served)))
+                                    .ports());
+            before.proxy().handover().shareOnly(served);
             retire(before, next);
+        }
+    }
+
+    private DatagramHandover copy(DatagramHandover datagrams) {
+        try {
+            return datagrams.copy(state);
+        } catch (IOException e) {
+            log.warn("UDP flows cannot be passed on, and begin anew: {}", IoErrorText.text(e));
+            return DatagramHandover.NONE;
         }
     }
 

@@ -7,8 +7,13 @@ import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.transport.BoundPort;
+import io.scrimplb.proxy.transport.DatagramService;
+import io.scrimplb.proxy.transport.DatagramSockets;
+import io.scrimplb.proxy.transport.DatagramState;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.InheritedSockets;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.ListeningSockets;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Sweepable;
@@ -23,11 +28,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +44,14 @@ import org.slf4j.LoggerFactory;
 public final class Listeners {
     private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
-    private record Bound(ListenerSpec spec, ListenerHandle handle, ListeningSockets sockets) {}
+    private record Bound(ListenerSpec spec, ListenerHandle handle, BoundPort sockets) {
+        ListenAddress address() {
+            return new ListenAddress(
+                    new InetSocketAddress(
+                            spec.address().getAddress(), sockets.address().getPort()),
+                    sockets instanceof DatagramSockets);
+        }
+    }
 
     /** Time for clients to complete their TCP handshake before a port is closed: one round trip. */
     private static final long HANDSHAKE_NANOS = 200_000_000L;
@@ -55,6 +70,9 @@ public final class Listeners {
     private boolean paused;
     /** Another process serves the clients. */
     private boolean held;
+
+    /** Another process reads the UDP ports. */
+    private boolean datagramsHeld;
 
     public Listeners(EventLoops loops, ProxyContext context, ClientLimit clients) {
         this.loops = loops;
@@ -76,13 +94,9 @@ public final class Listeners {
      * @return the problem if the address cannot be bound; else null
      */
     public @Nullable SpecProblem open(ListenerSpec spec, ListenerHandle handle) {
-        ListeningSockets sockets;
+        BoundPort sockets;
         try {
-            List<Integer> descriptors = inherited.take(spec.address());
-            sockets = descriptors.isEmpty()
-                    ? ListeningSockets.bind(loops, spec.address(), connections(spec, handle), accepting())
-                    : ListeningSockets.inherit(
-                            loops, spec.address(), descriptors, connections(spec, handle), accepting());
+            sockets = openTcp(spec, handle);
         } catch (IOException e) {
             return new SpecProblem(SpecProblem.Kind.LISTENER, spec.name(), reason(spec.address(), e), true);
         }
@@ -98,6 +112,54 @@ public final class Listeners {
         return null;
     }
 
+    private ListeningSockets openTcp(ListenerSpec spec, ListenerHandle handle) throws IOException {
+        List<Integer> descriptors = inherited.take(ListenAddress.tcp(spec.address()));
+        return descriptors.isEmpty()
+                ? ListeningSockets.bind(loops, spec.address(), connections(spec, handle), accepting())
+                : ListeningSockets.inherit(loops, spec.address(), descriptors, connections(spec, handle), accepting());
+    }
+
+    private DatagramSockets openUdp(InetSocketAddress address, DatagramService service) throws IOException {
+        List<Integer> descriptors = inherited.take(ListenAddress.udp(address));
+        DatagramSockets sockets = descriptors.isEmpty()
+                ? DatagramSockets.bind(loops.api(), address, service)
+                : DatagramSockets.inherit(address, descriptors, service);
+        if (accepting() && !datagramsHeld) {
+            sockets.accept();
+        }
+        return sockets;
+    }
+
+    private Stream<Bound> all() {
+        return bound.values().stream();
+    }
+
+    /** Stops reading the UDP ports that another process serves too, and returns what it needs to go on. */
+    public Map<InetSocketAddress, DatagramState> handOver(Set<ListenAddress> served) {
+        datagramsHeld = true;
+        Map<InetSocketAddress, DatagramState> states = new HashMap<>();
+        all().forEach(open -> {
+            if (open.sockets instanceof DatagramSockets udp && served.contains(open.address())) {
+                states.put(open.address().address(), udp.handOver());
+            }
+        });
+        return states;
+    }
+
+    /** Reads the UDP ports from now on, and goes on where another process has stopped. */
+    public void takeOver(Map<InetSocketAddress, DatagramState> before) {
+        Map<InetSocketAddress, DatagramState> unused = new HashMap<>(before);
+        all().forEach(open -> {
+            if (open.sockets instanceof DatagramSockets udp) {
+                udp.takeOver(
+                        Objects.requireNonNullElse(unused.remove(open.address().address()), DatagramState.NONE));
+            }
+        });
+        unused.values().forEach(DatagramState::discard);
+        datagramsHeld = false;
+        acceptIfAllowed();
+    }
+
     /**
      * Sets the sockets that listeners take instead of binding their address. All connections wait, or are served by the other
      * process, until {@link #acceptInherited}.
@@ -105,6 +167,7 @@ public final class Listeners {
     public void inherit(InheritedSockets sockets) {
         inherited = sockets;
         held = true;
+        datagramsHeld = true;
     }
 
     /** Accepts connections beside the other process, unless they {@linkplain #pause wait} for another reason. */
@@ -119,13 +182,8 @@ public final class Listeners {
     }
 
     /** Calls an action for the address and the sockets of each open listener. */
-    public void forEachOpen(BiConsumer<InetSocketAddress, ListeningSockets> action) {
-        bound.values()
-                .forEach(open -> action.accept(
-                        new InetSocketAddress(
-                                open.spec.address().getAddress(),
-                                open.sockets.address().getPort()),
-                        open.sockets));
+    public void forEachOpen(BiConsumer<ListenAddress, BoundPort> action) {
+        all().forEach(open -> action.accept(open.address(), open.sockets));
     }
 
     /** Listeners that are opened from now on let connections wait until {@link #accept}. */
@@ -145,7 +203,7 @@ public final class Listeners {
 
     private void acceptIfAllowed() {
         if (accepting()) {
-            bound.values().forEach(open -> open.sockets.accept());
+            all().filter(open -> !(datagramsHeld && open.address().udp())).forEach(open -> open.sockets.accept());
         }
     }
 

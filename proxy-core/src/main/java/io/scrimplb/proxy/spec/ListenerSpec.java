@@ -4,7 +4,7 @@ import java.net.InetSocketAddress;
 import java.util.Optional;
 
 /** A listening socket and how to treat its connections. */
-public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec {
+public sealed interface ListenerSpec permits HttpListenerSpec, TcpListenerSpec, UdpListenerSpec {
     /** Identifies the listener across changes. Also the metric label {@code listener}. */
     String name();
 

@@ -9,12 +9,14 @@ import java.util.List;
  * @param passthroughs hosts whose connections are not decrypted
  * @param challenges of certificate authorities
  * @param http2 whether new connections of clients may use HTTP/2. Also holds for clients that start with it in clear text
+ * @param http3 whether each TLS listener for clients also serves HTTP/3, on the UDP port with the same number. Only on Linux
  */
 public record TlsSpec(
         List<CertificateSpec> certificates,
         List<PassthroughSpec> passthroughs,
         List<ChallengeSpec> challenges,
-        boolean http2) {
+        boolean http2,
+        boolean http3) {
     /** No certificates, passthroughs and challenges. */
     public static final TlsSpec NONE = new TlsSpec(List.of(), List.of(), List.of());
 
@@ -24,9 +26,9 @@ public record TlsSpec(
         challenges = List.copyOf(challenges);
     }
 
-    /** With HTTP/2. */
+    /** With HTTP/2, and without HTTP/3. */
     public TlsSpec(
             List<CertificateSpec> certificates, List<PassthroughSpec> passthroughs, List<ChallengeSpec> challenges) {
-        this(certificates, passthroughs, challenges, true);
+        this(certificates, passthroughs, challenges, true, false);
     }
 }

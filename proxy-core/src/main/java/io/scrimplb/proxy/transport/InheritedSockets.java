@@ -2,7 +2,6 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.unix.FileDescriptor;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,10 +15,10 @@ import org.slf4j.LoggerFactory;
 public final class InheritedSockets implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(InheritedSockets.class);
 
-    private final Map<InetSocketAddress, List<Integer>> descriptors;
+    private final Map<ListenAddress, List<Integer>> descriptors;
 
     /** @param descriptors open file descriptors of this process, by the address at which they listen */
-    public InheritedSockets(Map<InetSocketAddress, List<Integer>> descriptors) {
+    public InheritedSockets(Map<ListenAddress, List<Integer>> descriptors) {
         this.descriptors = new HashMap<>(descriptors);
     }
 
@@ -28,7 +27,7 @@ public final class InheritedSockets implements AutoCloseable {
     }
 
     /** The descriptors for an address, which belong to the caller from now on. Empty if there are none. */
-    public List<Integer> take(InetSocketAddress address) {
+    public List<Integer> take(ListenAddress address) {
         List<Integer> taken = descriptors.remove(address);
         return taken == null ? List.of() : taken;
     }

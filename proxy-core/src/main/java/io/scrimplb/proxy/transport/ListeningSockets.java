@@ -43,12 +43,12 @@ import org.slf4j.LoggerFactory;
  * option is set, and the other sockets join. A program that does not set the option is still refused. So is a second copy of
  * this one, because its first socket does not set it.
  */
-public final class ListeningSockets {
+public final class ListeningSockets implements BoundPort {
     /** Connections that wait to be accepted, per socket. The kernel limits it to net.core.somaxconn. */
     static final int BACKLOG = 4096;
 
     /** Longest time to bind or close a socket. */
-    private static final long TIMEOUT_MILLIS = 5_000;
+    static final long TIMEOUT_MILLIS = 5_000;
 
     /** Attempts to bind a port that is in use, before it is taken for another program's: a tenth of a second. */
     private static final int CLAIM_ATTEMPTS = 10;
@@ -235,12 +235,12 @@ public final class ListeningSockets {
         }
     }
 
-    private static String reason(Exception failure) {
+    static String reason(Exception failure) {
         Throwable cause = failure.getCause();
         return String.valueOf((cause == null ? failure : cause).getMessage());
     }
 
-    private static void await(ChannelFuture step) throws IOException {
+    static void await(ChannelFuture step) throws IOException {
         if (!step.awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
             throw new IOException("the system did not answer in time");
         }
@@ -253,7 +253,7 @@ public final class ListeningSockets {
         }
     }
 
-    /** The address that is bound; the port is never 0. */
+    @Override
     public InetSocketAddress address() {
         return address;
     }
@@ -263,7 +263,7 @@ public final class ListeningSockets {
         return sockets.size();
     }
 
-    /** The file descriptors, to pass them to another process. Only for epoll. */
+    @Override
     public List<Integer> descriptors() {
         return sockets.stream()
                 .map(socket -> ((UnixChannel) socket.channel()).fd().intValue())
@@ -274,15 +274,17 @@ public final class ListeningSockets {
      * Sets whether another process listens with the same sockets. Then they are just closed here, since the other one accepts the
      * connections that wait, and new ones.
      */
+    @Override
     public void share(boolean with) {
         shared = with;
     }
 
+    @Override
     public boolean shared() {
         return shared;
     }
 
-    /** Accepts connections from now on, first those that wait. */
+    @Override
     public void accept() {
         sockets.forEach(socket -> socket.channel().config().setAutoRead(true));
     }
@@ -292,6 +294,7 @@ public final class ListeningSockets {
      *
      * @return false if the system does not support it, or if another process wants them
      */
+    @Override
     public boolean ignoreNew() {
         if (shared) {
             return false;
@@ -304,6 +307,7 @@ public final class ListeningSockets {
     }
 
     /** Accepts the waiting connections, then closes the sockets. Blocks, so it must not run on an event loop. */
+    @Override
     public void close() {
         if (shared) {
             sockets.forEach(

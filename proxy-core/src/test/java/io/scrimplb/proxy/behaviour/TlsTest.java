@@ -360,8 +360,8 @@ final class TlsTest {
         SpecBuilder spec = secure(EC).http(SpecBuilder.WEB, SpecBuilder.anyPort());
         InetSocketAddress address = start(spec);
 
-        proxy.swap(
-                spec.tls(new TlsSpec(List.of(EC), List.of(), List.of(), false)).revision(2));
+        proxy.swap(spec.tls(new TlsSpec(List.of(EC), List.of(), List.of(), false, false))
+                .revision(2));
 
         try (RawClient client =
                 TlsClient.asking("app.example").offering("h2", "http/1.1").connect(address)) {

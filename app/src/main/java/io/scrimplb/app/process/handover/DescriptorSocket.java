@@ -3,12 +3,15 @@ package io.scrimplb.app.process.handover;
 import io.netty.channel.unix.DomainSocketAddress;
 import io.netty.channel.unix.FileDescriptor;
 import io.netty.channel.unix.Socket;
+import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -16,6 +19,9 @@ import java.util.concurrent.locks.LockSupport;
  * because the JDK has none for it. Netty's native library for epoll must be available.
  */
 final class DescriptorSocket implements AutoCloseable {
+    /** Time to pass all descriptors. */
+    static final Duration PASSING = Duration.ofSeconds(10);
+
     private static final long PAUSE_NANOS = 200_000;
 
     private final Path path;
@@ -52,6 +58,25 @@ final class DescriptorSocket implements AutoCloseable {
             }
         } finally {
             socket.close();
+        }
+    }
+
+    /**
+     * Copies descriptors in this process.
+     *
+     * @param state the directory for all state of this process, for a Unix socket that exists meanwhile
+     */
+    static List<Integer> copy(List<Integer> descriptors, StateDirectory state) throws IOException {
+        Path meanwhile = state.below(HandoverServer.DIRECTORY).path().resolve("copy");
+        try (DescriptorSocket receiver = listen(meanwhile)) {
+            // Another thread, because the kernel buffers only some of them.
+            CompletableFuture<?> sending = Worker.callOnce("handover-copy", () -> {
+                send(meanwhile, descriptors, PASSING);
+                return true;
+            });
+            List<Integer> copies = receiver.receive(descriptors.size(), PASSING);
+            sending.join();
+            return copies;
         }
     }
 

@@ -36,8 +36,8 @@ final class HandoverConnection implements AutoCloseable {
     static final String ABORT = "abort";
     static final String REASON = "reason";
 
-    /** Maximum bytes of a message. A listener takes about 60. */
-    private static final int MAX_BYTES = 1 << 20;
+    /** Maximum bytes of a message. A listener takes about 60, and a UDP flow about 100. */
+    private static final int MAX_BYTES = 4 << 20;
 
     private static final int READ_BYTES = 4096;
     private static final long WRITE_MILLIS = 5_000;

@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.process.handover.HandoverException.Kind;
 import io.scrimplb.app.process.state.StateDirectory;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.ServerSocketChannel;
@@ -15,7 +15,6 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -204,8 +203,23 @@ public final class HandoverServer implements AutoCloseable {
         ObjectNode answer = connection.message(HandoverConnection.SOCKETS);
         offered.describe(answer);
         connection.send(answer);
-        // Only a name in the same directory, so that nobody else gets them.
-        offered.send(directory.path().resolve(Path.of(name).getFileName()));
+        offered.send(receiver(name));
+    }
+
+    /** Only a name in the same directory, so that nobody else gets the descriptors. */
+    private Path receiver(String name) {
+        return directory.path().resolve(Path.of(name).getFileName());
+    }
+
+    /** The new process serves already, so a failure ends only the flows. */
+    private void passOn(DatagramHandover datagrams, String name) {
+        try {
+            if (!datagrams.descriptors().isEmpty()) {
+                DescriptorSocket.send(receiver(name), datagrams.descriptors(), DescriptorSocket.PASSING);
+            }
+        } catch (IOException e) {
+            log.warn("UDP flows cannot be passed on, and begin anew: {}", IoErrorText.text(e));
+        }
     }
 
     static ObjectNode introduction(HandoverConnection connection, String type, String version) {
@@ -221,13 +235,15 @@ public final class HandoverServer implements AutoCloseable {
             process.release();
             connection.send(connection.message(HandoverConnection.RELEASED));
             JsonNode ready = connection.receive(HandoverConnection.READY, startLimit);
-            Set<InetSocketAddress> served = new HashSet<>();
-            for (JsonNode address : ready.path("serves")) {
-                served.add(HandoverState.address(address));
-            }
+            Set<ListenAddress> served =
+                    HandoverState.readAddresses(ready, "serves").keySet();
+            DatagramHandover datagrams = process.handOver(served);
+            ObjectNode goodbye = connection.message(HandoverConnection.GOODBYE);
+            datagrams.describe(goodbye);
             // The new process listens there from now on.
             stopListening();
-            connection.send(connection.message(HandoverConnection.GOODBYE));
+            connection.send(goodbye);
+            passOn(datagrams, ready.path("to").asText());
             log.info("process {} has taken over", successor);
             process.replaced(served);
             return true;

@@ -1,6 +1,6 @@
 package io.scrimplb.app.process.handover;
 
-import java.net.InetSocketAddress;
+import io.scrimplb.proxy.transport.ListenAddress;
 import java.util.Optional;
 import java.util.Set;
 
@@ -22,11 +22,19 @@ public interface ReplaceableProcess {
     void release();
 
     /**
+     * The new process is ready. This one stops reading UDP ports, until {@link #resume} if it comes to that.
+     *
+     * @param served addresses at which the new process listens with the same sockets
+     * @return its descriptors still belong to this process
+     */
+    DatagramHandover handOver(Set<ListenAddress> served);
+
+    /**
      * The new process has taken over. This one ends when its last clients have left.
      *
      * @param served addresses at which the new process listens with the same sockets
      */
-    void replaced(Set<InetSocketAddress> served);
+    void replaced(Set<ListenAddress> served);
 
     /** The new process has failed after {@link #release}. This one takes back everything that it has freed. */
     void resume();

@@ -1,13 +1,12 @@
 package io.scrimplb.app.process.handover;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.process.handover.HandoverException.Kind;
 import io.scrimplb.app.process.state.StateDirectory;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
@@ -32,6 +31,10 @@ public final class RunningProcess implements AutoCloseable {
     private static final Duration SEARCH = Duration.ofSeconds(5);
 
     private static final long SEARCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+    /** Where descriptors arrive. Not longer than the name of the other socket, because the length of such a path is limited. */
+    private static final String OWN_SOCKET =
+            Long.toString(ProcessHandle.current().pid());
 
     private static final Logger log = LoggerFactory.getLogger(RunningProcess.class);
 
@@ -163,14 +166,12 @@ public final class RunningProcess implements AutoCloseable {
      */
     public HandoverState takeOver() throws HandoverException {
         HandoverState inherited = HandoverState.NONE;
-        // Not longer than the name of the other socket, because the length of such a path is limited.
-        String name = Long.toString(ProcessHandle.current().pid());
-        Path own = directory.resolve(name);
+        Path own = directory.resolve(OWN_SOCKET);
         try (DescriptorSocket receiver = DescriptorSocket.listen(own)) {
             if (!connection.isSameUser(own)) {
                 throw new IOException("it belongs to another user");
             }
-            connection.send(connection.message(HandoverConnection.SOCKETS).put("to", name));
+            connection.send(connection.message(HandoverConnection.SOCKETS).put("to", OWN_SOCKET));
             inherited = HandoverState.receive(connection.receive(HandoverConnection.SOCKETS, ANSWER), receiver);
             connection.send(connection.message(HandoverConnection.RELEASE));
             connection.receive(HandoverConnection.RELEASED, RELEASE);
@@ -192,19 +193,26 @@ public final class RunningProcess implements AutoCloseable {
      * Lets the other process end, because this one serves its clients now.
      *
      * @param served addresses at which this process listens with sockets of the other one
+     * @return what this process needs to go on at the UDP ports
      * @throws HandoverException if the other process has taken back its ports, because this one was too slow. This one must end
      */
-    public void dismiss(Collection<InetSocketAddress> served) throws HandoverException {
-        dismiss(served, ANSWER);
+    public DatagramHandover dismiss(Collection<ListenAddress> served) throws HandoverException {
+        return dismiss(served, ANSWER);
     }
 
-    void dismiss(Collection<InetSocketAddress> served, Duration limit) throws HandoverException {
-        ObjectNode message = connection.message(HandoverConnection.READY);
-        ArrayNode list = message.putArray("serves");
-        served.forEach(address -> HandoverState.address(list.addObject(), address));
-        try {
+    DatagramHandover dismiss(Collection<ListenAddress> served, Duration limit) throws HandoverException {
+        ObjectNode message = connection.message(HandoverConnection.READY).put("to", OWN_SOCKET);
+        HandoverState.writeAddresses(message, "serves", served, (address, json) -> {});
+        boolean sent = false;
+        try (DescriptorSocket receiver = DescriptorSocket.listen(directory.resolve(OWN_SOCKET))) {
             connection.send(message);
-            connection.receive(HandoverConnection.GOODBYE, limit);
+            sent = true;
+            return DatagramHandover.receive(connection.receive(HandoverConnection.GOODBYE, limit), receiver);
+        } catch (IOException e) {
+            if (!sent) {
+                throw new HandoverException(Kind.SILENT, IoErrorText.text(e));
+            }
+            log.warn("UDP flows have not arrived, and begin anew: {}", IoErrorText.text(e));
         } catch (HandoverException e) {
             if (e.kind() == Kind.REFUSED) {
                 throw e;
@@ -213,6 +221,7 @@ public final class RunningProcess implements AutoCloseable {
             silent = e.kind() == Kind.SILENT;
             log.warn("the replaced process does not say goodbye: {}", e.getMessage());
         }
+        return DatagramHandover.NONE;
     }
 
     /** Lets the other process go on, because this one has failed. This one must have freed all ports and files before. */

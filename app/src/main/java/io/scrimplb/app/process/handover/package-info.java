@@ -18,12 +18,15 @@
  *                                        goes on serving clients with its last routes
  *                                        released {}
  * starts, joins the cluster, and waits until it is ready and serves applications
- * ready {serves}
- *                                        goodbye {}; closes its sockets and drains
+ * ready {serves, to}
+ *                                        stops reading UDP ports
+ *                                        goodbye {udp-ports}, and the descriptors of UDP flows to "to"; closes its
+ *                                        sockets and drains
+ * reads the UDP ports
  * </pre>
  *
  * <p>Both listen with the same sockets, so connections that wait for one process are accepted by the other. The new one accepts
- * none before it says {@code ready}.
+ * none before it says {@code ready}. UDP ports stand in {@code udp-listeners} and {@code udp-serves}, beside those of TCP.
  *
  * <p><b>Failures.</b> Whoever gives up says {@code abort {reason}} first. So the end of the connection without it means that the
  * other process has died.

@@ -135,7 +135,8 @@ final class SpecDerivation {
                         certificates,
                         assignment.passthroughs(),
                         material.challenges(),
-                        policy.claims().tls().http2()),
+                        policy.claims().tls().http2(),
+                        false),
                 forwarding.limits(),
                 forwarding.timeouts(),
                 forwarding.trustedProxies());

@@ -123,7 +123,7 @@ public final class ParentPorts {
         TlsSpec tls = spec.tls();
         if (tls.certificates().isEmpty()
                 && listeners.stream().anyMatch(one -> one instanceof HttpListenerSpec http && http.tls())) {
-            tls = new TlsSpec(List.of(fallback.get()), tls.passthroughs(), tls.challenges(), tls.http2());
+            tls = new TlsSpec(List.of(fallback.get()), tls.passthroughs(), tls.challenges(), tls.http2(), tls.http3());
         }
         return new ProxySpec(
                 spec.revision(),

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.unix.FileDescriptor;
 import io.scrimplb.app.process.state.StateDirectory;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -83,7 +84,7 @@ class DescriptorSocketTest {
         FileDescriptor[] pipe = FileDescriptor.pipe();
         StateDirectory state = new StateDirectory(directory);
         state.below(HandoverServer.DIRECTORY).hold();
-        InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 80);
+        ListenAddress address = ListenAddress.tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 80));
         List<Integer> many = Collections.nCopies(500, pipe[0].intValue());
 
         HandoverState copy = new HandoverState(Map.of(address, many), List.of(), 0, 0).copy(state);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.netty.channel.unix.FileDescriptor;
 import io.scrimplb.app.process.state.StateDirectory;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -37,7 +38,8 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(60)
 class HandoverTest {
     private static final Duration SOON = Duration.ofSeconds(20);
-    private static final InetSocketAddress ADDRESS = new InetSocketAddress(InetAddress.getLoopbackAddress(), 443);
+    private static final ListenAddress ADDRESS =
+            ListenAddress.tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 443));
     private static final String LOCK = "cluster";
 
     @TempDir
@@ -96,7 +98,12 @@ class HandoverTest {
         }
 
         @Override
-        public void replaced(Set<InetSocketAddress> served) {
+        public DatagramHandover handOver(Set<ListenAddress> served) {
+            return DatagramHandover.NONE;
+        }
+
+        @Override
+        public void replaced(Set<ListenAddress> served) {
             calls.add(served.equals(Set.of(ADDRESS)) ? "replaced" : "replaced at " + served);
         }
 

@@ -12,6 +12,7 @@ import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.BufferedReader;
@@ -137,7 +138,7 @@ class ProxyHandoverTest {
         ProxyEngine next = successor(before, 2);
         listen(next, kept, added);
         next.handover().accept();
-        assertThat(next.handover().shared()).containsExactly(kept);
+        assertThat(next.handover().shared()).containsExactly(ListenAddress.tcp(kept));
         assertThat(answer(removed)).startsWith("HTTP/1.1 ");
         before.handover().shareOnly(next.handover().shared());
         before.drain(SOON, false);

@@ -1,0 +1,366 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.netty.channel.DefaultChannelPromise;
+import io.netty.channel.epoll.EpollDatagramChannel;
+import io.netty.channel.epoll.EpollDatagramChannelConfig;
+import io.netty.channel.socket.DatagramChannel;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.unix.UnixChannel;
+import io.netty.channel.unix.UnixChannelOption;
+import io.netty.util.internal.ThreadExecutorMap;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
+import java.net.StandardSocketOptions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The sockets of one UDP port. Threads as for {@link BoundPort}, unless a method says otherwise.
+ *
+ * <p>A client takes an answer only from the address that it has used, and Netty cannot choose the sender at a socket for all addresses. So
+ * each address of the host gets sockets of its own, one for each loop of the {@link DatagramService}. A further socket for all addresses
+ * gets only what was sent to an address that has none yet, such as a virtual IP that has just come. That address is then bound too.
+ *
+ * <p>The sockets share the port by SO_REUSEPORT. As in {@link ListeningSockets}, the first one is bound without it, which fails if another
+ * program has the port.
+ */
+public final class DatagramSockets implements BoundPort {
+    /** Local addresses with sockets of their own. The kernel chooses the sender of answers to what arrives at further ones. */
+    static final int MAX_ADDRESSES = 64;
+
+    /** Each local user can send to millions of loopback addresses, so these leave room for others. */
+    static final int MAX_LOOPBACK_ADDRESSES = 16;
+
+    /** Asked of the kernel for each direction, which grants up to net.core.rmem_max and wmem_max. */
+    private static final int KERNEL_BUFFER_BYTES = 2 << 20;
+
+    /** Least time between two searches for new addresses. */
+    private static final long SEARCH_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    private static final Logger log = LoggerFactory.getLogger(DatagramSockets.class);
+
+    /**
+     * One socket of a port.
+     *
+     * @param index its place in {@link DatagramSockets#at}
+     */
+    public record Socket(DatagramSockets port, Loop loop, DatagramChannel channel, int index) {}
+
+    private final SocketApi api;
+    private final DatagramService service;
+    private final Map<InetAddress, List<Socket>> byAddress = new ConcurrentHashMap<>();
+    private volatile InetSocketAddress address;
+    private volatile boolean reading;
+    private volatile boolean closed;
+    private boolean shared;
+
+    private DatagramSockets(SocketApi api, InetSocketAddress address, DatagramService service) {
+        this.api = api;
+        this.address = address;
+        this.service = service;
+    }
+
+    /**
+     * Binds a port. Datagrams wait in the kernel until {@link #accept}.
+     *
+     * @throws IOException if the address cannot be bound
+     */
+    public static DatagramSockets bind(SocketApi api, InetSocketAddress wanted, DatagramService service)
+            throws IOException {
+        DatagramSockets port = new DatagramSockets(api, wanted, service);
+        try {
+            Socket first = port.add(wanted.getAddress(), api.newDatagram());
+            ListeningSockets.await(port.open(first, wanted));
+            port.address = new InetSocketAddress(
+                    wanted.getAddress(), first.channel().localAddress().getPort());
+            port.allowOthers(first.channel());
+        } catch (IOException | ChannelException e) {
+            port.closeSockets();
+            throw e instanceof IOException known ? known : new IOException(ListeningSockets.reason(e), e);
+        }
+        for (InetAddress local :
+                wanted.getAddress().isAnyLocalAddress() ? hostAddresses() : List.of(wanted.getAddress())) {
+            port.bindAddress(local).forEach(bound -> bound.awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS));
+        }
+        return port;
+    }
+
+    /**
+     * Uses the sockets of another process, which reads them until it {@linkplain #handOver hands them over}. The socket API must be epoll.
+     *
+     * @param descriptors at least one. They belong to this object from now on, also after a failure
+     */
+    public static DatagramSockets inherit(InetSocketAddress address, List<Integer> descriptors, DatagramService service)
+            throws IOException {
+        DatagramSockets port = new DatagramSockets(SocketApi.EPOLL, address, service);
+        port.shared = true;
+        List<ChannelFuture> opened = new ArrayList<>();
+        for (int descriptor : descriptors) {
+            DatagramChannel channel = new EpollDatagramChannel(descriptor);
+            InetAddress local = channel.localAddress().getAddress();
+            opened.add(port.open(port.add(local.isAnyLocalAddress() ? address.getAddress() : local, channel), null));
+        }
+        try {
+            for (ChannelFuture one : opened) {
+                ListeningSockets.await(one);
+            }
+        } catch (IOException e) {
+            port.closeSockets();
+            throw e;
+        }
+        return port;
+    }
+
+    /** The sockets of a local address; if it has none, the one for all addresses. May be empty. Any thread. */
+    public List<Socket> at(InetAddress local) {
+        List<Socket> own = byAddress.get(local);
+        return own != null ? own : byAddress.getOrDefault(address.getAddress(), List.of());
+    }
+
+    /** Any thread. */
+    public List<Socket> all() {
+        return byAddress.values().stream().flatMap(List::stream).toList();
+    }
+
+    private Socket add(InetAddress local, DatagramChannel channel) {
+        List<Socket> sockets = new ArrayList<>(byAddress.getOrDefault(local, List.of()));
+        Loop loop = service.loops().get(sockets.size() % service.loops().size());
+        Socket socket = new Socket(this, loop, channel, sockets.size());
+        sockets.add(socket);
+        byAddress.put(local, List.copyOf(sockets));
+        return socket;
+    }
+
+    /** Opens the sockets that a local address lacks. Does not block. On the first loop, the first of them is open at once. */
+    private List<ChannelFuture> bindAddress(InetAddress local) {
+        List<ChannelFuture> binding = new ArrayList<>();
+        int wanted = api.sharesPorts() ? service.loops().size() : 1;
+        long loopbacks = byAddress.keySet().stream()
+                .filter(InetAddress::isLoopbackAddress)
+                .count();
+        if (closed
+                || byAddress.size() > MAX_ADDRESSES
+                || (local.isLoopbackAddress() && loopbacks >= MAX_LOOPBACK_ADDRESSES)) {
+            return binding;
+        }
+        try {
+            for (int i = byAddress.getOrDefault(local, List.of()).size(); i < wanted; i++) {
+                Socket socket = add(local, api.newDatagram());
+                allowOthers(socket.channel());
+                binding.add(open(socket, new InetSocketAddress(local, address.getPort()))
+                        .addListener(bound -> {
+                            if (!bound.isSuccess()) {
+                                // A new IPv6 address cannot be bound for a second. The next datagram for it causes
+                                // another attempt.
+                                log.debug(
+                                        "{} was not bound: {}",
+                                        local,
+                                        bound.cause().toString());
+                                forget(local, socket);
+                            }
+                        }));
+            }
+        } catch (ChannelException e) {
+            log.debug("there is no socket for {}: {}", local, ListeningSockets.reason(e));
+        }
+        return binding;
+    }
+
+    private void forget(InetAddress local, Socket failed) {
+        var unused = failed.channel().close();
+        byAddress.computeIfPresent(local, (key, sockets) -> {
+            List<Socket> others =
+                    sockets.stream().filter(socket -> socket != failed).toList();
+            return others.isEmpty() ? null : others;
+        });
+    }
+
+    private void allowOthers(Channel channel) {
+        channel.config()
+                .setOption(
+                        api == SocketApi.NIO
+                                ? NioChannelOption.of(StandardSocketOptions.SO_REUSEPORT)
+                                : UnixChannelOption.SO_REUSEPORT,
+                        true);
+    }
+
+    /** @param local null if the socket is bound already */
+    private ChannelFuture open(Socket socket, @Nullable InetSocketAddress local) {
+        DatagramChannel channel = socket.channel();
+        channel.config().setAutoRead(false);
+        channel.config().setReceiveBufferSize(KERNEL_BUFFER_BYTES).setSendBufferSize(KERNEL_BUFFER_BYTES);
+        EventLoops.limitBuffers(channel);
+        ChannelPromise done = new DefaultChannelPromise(channel, socket.loop().executor());
+        done.addListener(opened -> channel.config().setAutoRead(reading && opened.isSuccess()));
+        boolean forAll =
+                (local == null ? channel.localAddress() : local).getAddress().isAnyLocalAddress();
+        socket.loop().executor().register(channel).addListener(registered -> {
+            if (!registered.isSuccess()) {
+                done.setFailure(registered.cause());
+                return;
+            }
+            service.attach(socket);
+            if (forAll) {
+                channel.pipeline().addFirst(new NewAddresses());
+            }
+            if (local == null) {
+                done.setSuccess();
+            } else {
+                var unused = channel.bind(local, done);
+            }
+        });
+        return done;
+    }
+
+    private static List<InetAddress> hostAddresses() {
+        try {
+            return NetworkInterface.networkInterfaces()
+                    .flatMap(NetworkInterface::inetAddresses)
+                    .filter(local -> !local.isLinkLocalAddress())
+                    .distinct()
+                    .toList();
+        } catch (SocketException e) {
+            log.debug("the addresses of this host are not known: {}", e.getMessage());
+            return List.of();
+        }
+    }
+
+    /** Any thread. */
+    @Override
+    public InetSocketAddress address() {
+        return address;
+    }
+
+    @Override
+    public List<Integer> descriptors() {
+        return all().stream()
+                .map(socket -> ((UnixChannel) socket.channel()).fd().intValue())
+                .toList();
+    }
+
+    @Override
+    public void share(boolean with) {
+        shared = with;
+    }
+
+    @Override
+    public boolean shared() {
+        return shared;
+    }
+
+    @Override
+    public void accept() {
+        read(true);
+    }
+
+    private void read(boolean on) {
+        reading = on;
+        for (Loop loop : service.loops()) {
+            loop.executor()
+                    .submit(() -> all().stream()
+                            .filter(socket ->
+                                    socket.loop() == loop && socket.channel().isActive())
+                            .forEach(socket -> socket.channel().config().setAutoRead(on)))
+                    .awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS);
+        }
+    }
+
+    /** Stops reading, so that datagrams wait in the kernel for another process. See {@link DatagramService#handOver}. */
+    public DatagramState handOver() {
+        read(false);
+        return service.handOver();
+    }
+
+    /** To be called before {@link #accept}. See {@link DatagramService#takeOver}. */
+    public void takeOver(DatagramState before) {
+        service.takeOver(before);
+    }
+
+    @Override
+    public boolean ignoreNew() {
+        return false;
+    }
+
+    /** The sockets stay open while the service has something to end. */
+    @Override
+    public void close() {
+        service.close(this::closeSockets);
+    }
+
+    private void closeSockets() {
+        closed = true;
+        boolean mayBlock = ThreadExecutorMap.currentExecutor() == null;
+        for (Socket socket : all()) {
+            if (!socket.channel().isRegistered()) {
+                socket.channel().unsafe().closeForcibly();
+                continue;
+            }
+            ChannelFuture closing = socket.channel().close();
+            if (mayBlock) {
+                closing.awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS);
+            }
+        }
+        if (mayBlock && api != SocketApi.EPOLL) {
+            // NIO frees a port at its selector's next turn, and io_uring when it has cancelled the read.
+            service.loops()
+                    .forEach(loop -> loop.executor()
+                            .schedule(() -> {}, 1, TimeUnit.MILLISECONDS)
+                            .awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS));
+        }
+    }
+
+    /** The first handler of the socket for all addresses. */
+    private final class NewAddresses extends ChannelInboundHandlerAdapter {
+        private long searchedNanos = System.nanoTime() - SEARCH_NANOS;
+
+        @Override
+        public void handlerAdded(ChannelHandlerContext ctx) {
+            if (ctx.channel().config() instanceof EpollDatagramChannelConfig epoll) {
+                // Netty then tells the recipient, but only for IPv4, and only if it reads one datagram at a time.
+                epoll.setIpRecvOrigDestAddr(true).setMaxDatagramPayloadSize(0);
+            }
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            InetAddress local = ((DatagramPacket) message).recipient().getAddress();
+            long now = System.nanoTime();
+            boolean mayTry = now - searchedNanos >= SEARCH_NANOS;
+            if (local.isAnyLocalAddress() && mayTry) {
+                searchedNanos = now;
+                hostAddresses().stream()
+                        .filter(found -> !byAddress.containsKey(found))
+                        .forEach(DatagramSockets.this::bindAddress);
+            } else if (!local.isAnyLocalAddress() && !byAddress.containsKey(local) && mayTry) {
+                bindAddress(local);
+                // A stranger cannot keep the loop busy with an address that cannot be bound.
+                searchedNanos = byAddress.containsKey(local) ? searchedNanos : now;
+            }
+            List<Socket> own = at(local);
+            Channel better = own.isEmpty() ? ctx.channel() : own.get(0).channel();
+            if (better != ctx.channel()
+                    && better.isActive()
+                    && better.eventLoop().inEventLoop()) {
+                better.pipeline().fireChannelRead(message).fireChannelReadComplete();
+            } else {
+                ctx.fireChannelRead(message);
+            }
+        }
+    }
+}
