@@ -10,8 +10,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
@@ -63,6 +65,12 @@ final class LinkMonitor {
     /** A link counts as broken when its relayed connection is this old. */
     private static final long BROKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+    /**
+     * The same for a member with which there never was a direct connection. If it is behind NAT, only it can make one. It may pause for a
+     * second before it dials again, and the first TLS handshakes of a process that has just started can take several more.
+     */
+    private static final long NEVER_LINKED_NANOS = TimeUnit.SECONDS.toNanos(10);
+
     /** The search for a relay to one member. */
     private static final class Search {
         private final long beganNanos;
@@ -89,6 +97,10 @@ final class LinkMonitor {
     private final Connector connector;
     private final Relays relays;
     private final Map<UUID, Search> searches = new HashMap<>();
+
+    /** The connected members with which there is or was a direct connection. */
+    private final Set<UUID> linked = new HashSet<>();
+
     private long checkedNanos = System.nanoTime();
     private boolean scheduled;
     private volatile long quietNanos = TimeUnit.SECONDS.toNanos(1);
@@ -152,6 +164,7 @@ final class LinkMonitor {
             }
         }
         broken = List.copyOf(relayed);
+        linked.removeIf(member -> connections.with(member) == null && !searches.containsKey(member));
         searches.entrySet().removeIf(search -> isOver(search.getKey(), search.getValue(), now));
         Map.copyOf(searches).forEach((member, search) -> advance(member, search, now));
         if (searches.values().stream().anyMatch(search -> search.isNew(now))) {
@@ -163,6 +176,9 @@ final class LinkMonitor {
         RemoteMember peer = connection.peer();
         MemberConnection used = connections.with(peer.id());
         MemberConnection direct = connections.directWith(peer.id());
+        if (direct != null) {
+            linked.add(peer.id());
+        }
         boolean unanswered = connection.liveness().waitedNanos() > timeoutNanos
                 && (connection.relayed() || now - connection.liveness().readNanos() > timeoutNanos);
         boolean replaced = connection.relayed()
@@ -188,7 +204,7 @@ final class LinkMonitor {
             if (direct == null) {
                 connector.dial(peer.advertised());
             }
-            if (now - connection.openedNanos() > BROKEN_NANOS) {
+            if (now - connection.openedNanos() > (linked.contains(peer.id()) ? BROKEN_NANOS : NEVER_LINKED_NANOS)) {
                 Role relay = connection.isRelayedByLoadBalancer() ? Role.LOAD_BALANCER : Role.BACKEND;
                 MemberAddress.decode(peer.address()).ifPresent(member -> relayed.add(new BrokenLink(member, relay)));
             }
