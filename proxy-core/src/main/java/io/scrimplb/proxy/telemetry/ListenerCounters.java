@@ -7,7 +7,8 @@ public final class ListenerCounters {
     private static final int BYTES_IN = 2;
     private static final int BYTES_OUT = 3;
     private static final int HANDSHAKES = 4;
-    private static final int SIZE = HANDSHAKES + HandshakeResult.values().length;
+    private static final int DROPPED = HANDSHAKES + HandshakeResult.values().length;
+    private static final int SIZE = DROPPED + DropReason.values().length;
 
     private final String listener;
     private final StripedCounters counters;
@@ -45,6 +46,15 @@ public final class ListenerCounters {
 
     public long handshakes(HandshakeResult result) {
         return counters.sum(HANDSHAKES + result.ordinal());
+    }
+
+    /** Counts a datagram that was dropped. */
+    public void dropped(int loop, DropReason reason) {
+        counters.add(loop, DROPPED + reason.ordinal(), 1);
+    }
+
+    public long dropped(DropReason reason) {
+        return counters.sum(DROPPED + reason.ordinal());
     }
 
     /** Open client connections. */

@@ -1,0 +1,25 @@
+package io.scrimplb.proxy.telemetry;
+
+/** Why a datagram at a UDP port was dropped; the metric label {@code reason}. */
+public enum DropReason {
+    /** It is no QUIC packet, is too short, or has an invalid token. */
+    MALFORMED("malformed"),
+    /** It belongs to no QUIC connection that is open. */
+    NO_CONNECTION("no-connection"),
+    /** Its sender is banned or not allowed. */
+    REFUSED("refused"),
+    /** A limit leaves no room for a further flow or connection. */
+    LIMIT("limit"),
+    /** The next socket or tunnel takes no more at the moment. */
+    CONGESTED("congested");
+
+    private final String label;
+
+    DropReason(String label) {
+        this.label = label;
+    }
+
+    public String label() {
+        return label;
+    }
+}
