@@ -188,6 +188,7 @@ public final class ProxyEngine implements ProxyServer {
                 problems.add(problem);
             }
         });
+        problems.addAll(listeners.serveHttp3(wanted.tls().http3()));
         listenerCounters.keySet().retainAll(listeners.names());
         boundAddresses = listeners.addresses();
         return List.copyOf(problems);

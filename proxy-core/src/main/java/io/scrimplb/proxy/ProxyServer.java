@@ -26,7 +26,8 @@ public interface ProxyServer extends AutoCloseable {
      */
     List<SpecProblem> apply(ProxySpec wanted);
 
-    /** The address of every open listener by name, with the real port where the spec has port 0. Immutable. Does not block. */
+    /** The address of every open listener by name, with the real port where the spec has port 0. The UDP port of a TLS listener with
+     * HTTP/3 has its name and {@code /http3}. Immutable. Does not block. */
     Map<String, InetSocketAddress> boundListeners();
 
     /** Number of requests and TCP sessions in progress. Does not block. */

@@ -11,7 +11,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's side of an exchange: an HTTP/1.1 connection or an HTTP/2 stream, which brings the request and takes the response.
+ * The client's side of an exchange: an HTTP/1.1 connection or a stream of HTTP/2 or HTTP/3, which brings the request and takes the response.
  * Written bytes may wait until {@link #flush}. All on the exchange's event loop.
  */
 public interface ClientStream {

@@ -41,6 +41,7 @@ final class FilterRunner extends ParsedRequest {
     private final ExchangeResources resources;
     private final Loop loop;
     private final RequestRouter router = new RequestRouter();
+    private final AltSvc altSvc = new AltSvc();
 
     // The request that passes at the moment.
     private @Nullable Exchange exchange;
@@ -114,6 +115,10 @@ final class FilterRunner extends ParsedRequest {
         if (CdnLoop.detected(head(), fromParent())) {
             reply = LocalReply.LOOP_DETECTED;
             return false;
+        }
+        if (stream().listener().http3() && secure() && clientCertificate() == null) {
+            // Before the filters, so that they can remove it.
+            responseEdits().put(altSvc.of(head()));
         }
         CompiledListener listener = snapshot().http(stream().listener());
         FilterChain first = listener == null ? null : listener.filters();

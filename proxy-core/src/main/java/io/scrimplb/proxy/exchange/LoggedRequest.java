@@ -32,13 +32,11 @@ final class LoggedRequest {
     private int pathEnd;
     private int hostEnd;
     private int agentEnd;
-    private boolean http2;
-    private int minorVersion;
+    private String protocol = "";
 
     /** @param all whether to keep the whole target and the user agent, else only the beginning of the path without the query */
     void take(RequestHead head, boolean all) {
-        http2 = head.http2;
-        minorVersion = head.minorVersion;
+        protocol = head.protocol();
         methodEnd = put(head, 0, head.methodEnd, 0);
         int end = all ? head.targetEnd : Math.min(head.pathEnd, head.pathStart + MAX_PATH);
         pathEnd = put(head, head.pathStart, end, methodEnd);
@@ -105,7 +103,7 @@ final class LoggedRequest {
     }
 
     String protocol() {
-        return http2 ? "HTTP/2.0" : minorVersion == 1 ? "HTTP/1.1" : "HTTP/1.0";
+        return protocol;
     }
 
     private String text(int from, int to) {

@@ -9,12 +9,12 @@ import java.util.concurrent.ThreadLocalRandom;
  * Counts the streams that each client gives up without a response, over all its connections. Otherwise it could escape the
  * {@link AbuseGuard} by dropping each connection after a hundred requests. Belongs to one event loop.
  */
-final class AbandonedStreams {
+public final class AbandonedStreams {
     /** Streams at once: all those of four full connections. */
     static final int BURST = 4 * H2Limits.MAX_STREAMS;
 
     /** A stream that has waited so long when its connection ends does not count. It may be a long poll. */
-    static final long PATIENT_NANOS = 1_000_000_000L;
+    public static final long PATIENT_NANOS = 1_000_000_000L;
 
     /** Streams that are remembered. A client that stops is admitted again after a minute at most. */
     private static final int MAX_DEBT = 60 * AbuseGuard.RESETS_PER_SECOND;
@@ -27,11 +27,11 @@ final class AbandonedStreams {
     private final TokenBuckets buckets = new TokenBuckets(CLIENTS, System.nanoTime());
     private final long salt = ThreadLocalRandom.current().nextLong() | 1;
 
-    void add(InetAddress client, long nowNanos) {
+    public void add(InetAddress client, long nowNanos) {
         buckets.take(key(client), INTERVAL_NANOS, MAX_DEBT, nowNanos);
     }
 
-    boolean areTooMany(InetAddress client, long nowNanos) {
+    public boolean areTooMany(InetAddress client, long nowNanos) {
         return buckets.peek(key(client), INTERVAL_NANOS, BURST, nowNanos) > 0;
     }
 

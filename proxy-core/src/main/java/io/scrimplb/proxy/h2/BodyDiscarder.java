@@ -7,7 +7,7 @@ import io.scrimplb.proxy.transport.LingeringClose;
  * because curl and others lose the response if the reset arrives together with it. A client that ends its request in time gets
  * no reset. Times are {@link System#nanoTime()}; not thread-safe.
  */
-final class BodyDiscarder {
+public final class BodyDiscarder {
     /**
      * Bytes to discard at most. A client that respects its windows has read the response long before it can send this much. The
      * limit is for clients that read nothing before they have sent everything.
@@ -20,24 +20,24 @@ final class BodyDiscarder {
     private long bytes;
 
     /** The response is complete and the request is not. */
-    void begin(long nowNanos) {
+    public void begin(long nowNanos) {
         begun = true;
         begunNanos = nowNanos;
         receivedNanos = nowNanos;
     }
 
-    boolean begun() {
+    public boolean begun() {
         return begun;
     }
 
     /** Data came. */
-    void add(int size, long nowNanos) {
+    public void add(int size, long nowNanos) {
         bytes += size;
         receivedNanos = nowNanos;
     }
 
     /** Whether the stream may be reset now. */
-    boolean over(long nowNanos) {
+    public boolean over(long nowNanos) {
         return begun
                 && (bytes > MAX_BYTES
                         || nowNanos - receivedNanos > LingeringClose.SILENCE_NANOS

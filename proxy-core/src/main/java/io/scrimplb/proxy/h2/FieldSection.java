@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Fields beyond the limits are dropped, but still decoded to keep the decoder's table right. There is one per event loop, valid
  * until the next section is decoded.
  */
-final class FieldSection extends OpaqueHeaders {
+public final class FieldSection extends OpaqueHeaders {
     /** Bytes that HTTP/1.1 form adds to a field: colon, space, CR and LF. */
     static final int LINE_BYTES = 4;
 
@@ -55,7 +55,7 @@ final class FieldSection extends OpaqueHeaders {
      * @param fieldsLimit number of fields. All {@code cookie} fields together count as one (RFC 9113, 8.2.3); pseudo-header
      *     fields are not counted
      */
-    void begin(int bytesLimit, int fieldsLimit) {
+    public void begin(int bytesLimit, int fieldsLimit) {
         length = 0;
         count = 0;
         lines = 0;
@@ -82,7 +82,7 @@ final class FieldSection extends OpaqueHeaders {
     }
 
     /** Whether fields were dropped because a limit was reached. */
-    boolean overflown() {
+    public boolean overflown() {
         return overflown;
     }
 
@@ -162,7 +162,7 @@ final class FieldSection extends OpaqueHeaders {
      *
      * @return the lines, each with its CRLF; may be empty
      */
-    byte[] trailerLines() throws MalformedBodyException {
+    public byte[] trailerLines() throws MalformedBodyException {
         if (overflown || length > TrailerFields.MAX_BYTES) {
             throw new MalformedBodyException("the trailer is too large");
         }

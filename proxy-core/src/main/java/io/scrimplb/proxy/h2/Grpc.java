@@ -7,7 +7,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 
 /** What the proxy knows of gRPC: how to recognise a call, and what its status means (PROTOCOL-HTTP2.md of gRPC). */
-final class Grpc {
+public final class Grpc {
     private static final String MEDIA_TYPE = "application/grpc";
     private static final byte[] CONTENT_TYPE = "content-type".getBytes(US_ASCII);
     private static final byte[] STATUS = "grpc-status".getBytes(US_ASCII);
@@ -25,14 +25,14 @@ final class Grpc {
     private Grpc() {}
 
     /** The trailer lines for a call whose endpoint was lost. Clients call again after this status, but not after a reset. */
-    static byte[] lostTrailers() {
+    public static byte[] lostTrailers() {
         return ("grpc-status: " + UNAVAILABLE + "\r\ngrpc-message: load balancer: " + ErrorCause.RESPONSE_CUT.label()
                         + "\r\n")
                 .getBytes(US_ASCII);
     }
 
     /** Whether this is the head of a call. gRPC-Web is ordinary HTTP. */
-    static boolean isCall(FieldSection request) {
+    public static boolean isCall(FieldSection request) {
         int field = request.indexOf(CONTENT_TYPE);
         if (field < 0) {
             return false;
@@ -64,7 +64,7 @@ final class Grpc {
     }
 
     /** Turns an error page into a status without a body. The HTTP status stays, for logs and for proxies on the way. */
-    static LocalReply reply(LocalReply reply) {
+    public static LocalReply reply(LocalReply reply) {
         ErrorCause cause = reply.cause();
         if (cause == null) {
             return reply;

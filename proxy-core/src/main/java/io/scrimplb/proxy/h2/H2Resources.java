@@ -28,6 +28,7 @@ public final class H2Resources {
     private final FieldSection section = new FieldSection();
     private final RequestTranslator requestTranslator = new RequestTranslator();
     private final ResponseEncoder responseEncoder = new ResponseEncoder();
+    private final ResponseFields responseFields = new ResponseFields();
     private final RequestEncoder requestEncoder = new RequestEncoder();
     private final ResponseTranslator responseTranslator = new ResponseTranslator();
     private final AbandonedStreams abandoned = new AbandonedStreams();
@@ -46,11 +47,11 @@ public final class H2Resources {
         this.budgetBytes = MemoryBudget.DIRECT_BYTES / MEMORY_PART / loops;
     }
 
-    ExchangeResources exchanges() {
+    public ExchangeResources exchanges() {
         return exchanges;
     }
 
-    AbandonedStreams abandoned() {
+    public AbandonedStreams abandoned() {
         return abandoned;
     }
 
@@ -58,21 +59,25 @@ public final class H2Resources {
         return reads;
     }
 
-    Loop loop() {
+    public Loop loop() {
         return loop;
     }
 
     /** The section that was decoded last. Valid until the next one is decoded. */
-    FieldSection section() {
+    public FieldSection section() {
         return section;
     }
 
-    RequestTranslator requestTranslator() {
+    public RequestTranslator requestTranslator() {
         return requestTranslator;
     }
 
     ResponseEncoder responseEncoder() {
         return responseEncoder;
+    }
+
+    public ResponseFields responseFields() {
+        return responseFields;
     }
 
     RequestEncoder requestEncoder() {

@@ -11,7 +11,7 @@ import java.util.Arrays;
  * are literal. That takes half as many bytes again as with a dynamic table, but needs no look-up and no object per field. It
  * also leaks nothing by the size of a response, as compression with shared state does (CRIME). Reused; not thread-safe.
  */
-final class HpackWriter {
+final class HpackWriter implements ResponseFields.Sink {
     /** Begins a connection's first block: sets the size of the dynamic table to 0 (RFC 7541, 6.3). */
     static final byte NO_DYNAMIC_TABLE = 0x20;
 
@@ -45,8 +45,13 @@ final class HpackWriter {
         return Arrays.copyOf(bytes, length);
     }
 
-    /** @param code three digits */
-    void status(int code) {
+    @Override
+    public void contentLength(long size) {
+        field(StaticNames.CONTENT_LENGTH, size);
+    }
+
+    @Override
+    public void status(int code) {
         int index = switch (code) {
             case 200 -> 8;
             case 204 -> 9;
@@ -69,8 +74,8 @@ final class HpackWriter {
         bytes[length++] = (byte) ('0' + code % 10);
     }
 
-    /** Writes a field. The name may be in any case. */
-    void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
+    @Override
+    public void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
         // A length takes at most five bytes.
         reserve(nameEnd - nameStart + valueEnd - valueStart + 12);
         int index = StaticNames.index(from, nameStart, nameEnd);
@@ -95,9 +100,14 @@ final class HpackWriter {
      * @return index of the next line
      */
     int line(byte[] b, int at, int colon) {
+        return line(b, at, colon, this);
+    }
+
+    /** The same for any sink. */
+    static int line(byte[] b, int at, int colon, ResponseFields.Sink out) {
         int lineEnd = until(b, colon, '\r');
         int from = valueStart(b, colon);
-        field(b, at, colon, from, valueEnd(b, from, lineEnd));
+        out.field(b, at, colon, from, valueEnd(b, from, lineEnd));
         return lineEnd + 2;
     }
 

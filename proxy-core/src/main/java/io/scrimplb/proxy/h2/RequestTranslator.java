@@ -12,10 +12,11 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the head of an HTTP/2 request to HTTP/1.1 form, after the checks of RFC 9113, 8.2 and 8.3. The result goes through
+ * Converts the head of an HTTP/2 or HTTP/3 request to HTTP/1.1 form, after the checks of RFC 9113, 8.2 and 8.3, which RFC 9114, 4 repeats.
+ * The result goes through
  * the HTTP/1.1 parser, whose checks apply as well. Reused for all requests of an event loop; not thread-safe.
  */
-final class RequestTranslator {
+public final class RequestTranslator {
     private static final int ABSENT = Http1HeadWriter.ABSENT;
 
     /** Stands for a field that occurs more than once. */
@@ -44,8 +45,7 @@ final class RequestTranslator {
      * @return null if the head is well-formed; {@link #refusal} then tells whether it is accepted. Else the fault as a
      *     constant text, for which the stream has to be reset (RFC 9113, 8.1.1)
      */
-    @Nullable
-    String translate(FieldSection in, boolean secure, boolean endsStream) {
+    public @Nullable String translate(FieldSection in, boolean secure, boolean endsStream) {
         Arrays.fill(pseudo, ABSENT);
         webSocketKey = null;
         cookies = false;
@@ -63,23 +63,22 @@ final class RequestTranslator {
     }
 
     /** The answer to a well-formed request that is refused; null if the request is accepted. */
-    @Nullable
-    LocalReply refusal() {
+    public @Nullable LocalReply refusal() {
         return refusal;
     }
 
     /** The head in HTTP/1.1 form. Valid until the next call of {@link #translate}. */
-    HeadBuffer form() {
+    public HeadBuffer form() {
         return form.head();
     }
 
     /** The key that was generated for a WebSocket (RFC 8441), which becomes an HTTP/1.1 upgrade; else null. */
-    byte @Nullable [] webSocketKey() {
+    public byte @Nullable [] webSocketKey() {
         return webSocketKey;
     }
 
     /** The announced size of the body, or {@link HeaderLines#NO_LENGTH}. */
-    long contentLength() {
+    public long contentLength() {
         return contentLength;
     }
 

@@ -37,8 +37,8 @@ final class StreamReplies {
 
     /** Sends a response of this proxy that was rendered in HTTP/1.1 form. */
     void send(byte[] bytes) {
-        ResponseEncoder responses = connection.h2().responseEncoder();
-        EncodedFields head = responses.local(bytes);
+        ResponseFields responses = connection.h2().responseFields();
+        EncodedFields head = connection.h2().responseEncoder().head(responses.local(bytes), null);
         int end = responses.localEnd();
         boolean bodiless = end == bytes.length;
         output.fields(head, bodiless);

@@ -72,8 +72,11 @@ public final class RequestHead {
     /** Whether the request has a {@code CDN-Loop} header, which lists the proxies that it has passed. */
     public boolean passedOthers;
 
-    /** Whether the head was converted from HTTP/2. The body then ends with the stream. Set after {@link #parse}. */
+    /** Whether the head was converted from HTTP/2 or HTTP/3. The body then ends with the stream. Set after {@link #parse}. */
     public boolean http2;
+
+    /** Whether it was HTTP/3, which only logs tell apart. */
+    public boolean http3;
 
     /** Whether the HTTP/2 stream ended with the head. Set after {@link #parse}. */
     public boolean endsStream;
@@ -115,6 +118,7 @@ public final class RequestHead {
         complete = false;
         methodEnd = 0;
         http2 = false;
+        http3 = false;
         endsStream = false;
     }
 
@@ -126,6 +130,7 @@ public final class RequestHead {
             throw new IllegalStateException(refusal.message());
         }
         copy.http2 = http2;
+        copy.http3 = http3;
         copy.endsStream = endsStream;
         // Slashes in front may have been merged.
         copy.targetStart = targetStart;
@@ -338,7 +343,7 @@ public final class RequestHead {
 
     /** The version, as in the access log. */
     public String protocol() {
-        return http2 ? "HTTP/2.0" : minorVersion == 1 ? "HTTP/1.1" : "HTTP/1.0";
+        return http3 ? "HTTP/3.0" : http2 ? "HTTP/2.0" : minorVersion == 1 ? "HTTP/1.1" : "HTTP/1.0";
     }
 
     /** Whether the client accepts another response on the connection. */

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.listener;
 
 import io.netty.channel.ChannelHandler;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.h3.Http3Port;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
@@ -35,6 +36,7 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -56,6 +58,9 @@ public final class Listeners {
     /** Time for clients to complete their TCP handshake before a port is closed: one round trip. */
     private static final long HANDSHAKE_NANOS = 200_000_000L;
 
+    /** Follows the name of a TLS listener in that of its UDP port. */
+    public static final String HTTP3 = "/http3";
+
     private final EventLoops loops;
     private final ProxyContext context;
     private final List<LoopResources> resources;
@@ -65,6 +70,10 @@ public final class Listeners {
     /** The open listeners for parents, by port. */
     private final Map<Integer, Bound> forParents = new ConcurrentHashMap<>();
 
+    /** The UDP ports of TLS listeners, by the name of the listener and {@link #HTTP3}. */
+    private final Map<String, Bound> http3 = new HashMap<>();
+
+    private boolean http3Missing;
     private InheritedSockets inherited = InheritedSockets.none();
     /** Clients wait for routes. */
     private boolean paused;
@@ -130,8 +139,61 @@ public final class Listeners {
         return sockets;
     }
 
+    /**
+     * Opens or closes the UDP ports of the TLS listeners for clients.
+     *
+     * @return the ports that cannot be bound
+     */
+    public List<SpecProblem> serveHttp3(boolean on) {
+        closeHttp3(open -> !on);
+        List<SpecProblem> problems = new ArrayList<>();
+        for (Bound tcp : bound.values()) {
+            String name = tcp.spec.name() + HTTP3;
+            if (on
+                    && tcp.spec instanceof HttpListenerSpec http
+                    && http.tls()
+                    && !tcp.handle.forParents()
+                    && !http3.containsKey(name)
+                    && hasHttp3()) {
+                InetSocketAddress address = tcp.address().address();
+                try {
+                    http3.put(
+                            name,
+                            new Bound(
+                                    http,
+                                    tcp.handle,
+                                    openUdp(address, QuicAdmission.port(resources, clients, context, tcp.handle))));
+                    tcp.handle.http3(true);
+                    log.info("listening on {}/udp for HTTP/3", text(address));
+                } catch (IOException e) {
+                    problems.add(new SpecProblem(
+                            SpecProblem.Kind.LISTENER, name, "HTTP/3 is not served: UDP " + reason(address, e), true));
+                }
+            }
+        }
+        return problems;
+    }
+
+    private boolean hasHttp3() {
+        String missing = http3Missing ? null : Http3Port.missing();
+        if (missing != null) {
+            http3Missing = true;
+            log.warn("HTTP/3 is not available here, so clients use TCP: {}", missing);
+        }
+        return !http3Missing;
+    }
+
+    private void closeHttp3(Predicate<Bound> gone) {
+        Map.copyOf(http3).forEach((name, open) -> {
+            if (gone.test(open)) {
+                http3.remove(name);
+                open.sockets.close();
+            }
+        });
+    }
+
     private Stream<Bound> all() {
-        return bound.values().stream();
+        return Stream.concat(bound.values().stream(), http3.values().stream());
     }
 
     /** Stops reading the UDP ports that another process serves too, and returns what it needs to go on. */
@@ -276,6 +338,7 @@ public final class Listeners {
     private void closeSockets(Bound gone) {
         forParents.remove(gone.spec.address().getPort(), gone);
         gone.handle.retire();
+        closeHttp3(open -> open.handle == gone.handle);
         gone.sockets.close();
         log.info("no longer listening on {}", text(gone.sockets.address()));
     }
@@ -306,6 +369,7 @@ public final class Listeners {
     public Map<String, InetSocketAddress> addresses() {
         Map<String, InetSocketAddress> addresses = new HashMap<>();
         bound.forEach((name, open) -> addresses.put(name, open.sockets.address()));
+        http3.forEach((name, open) -> addresses.put(name, open.sockets.address()));
         return Map.copyOf(addresses);
     }
 

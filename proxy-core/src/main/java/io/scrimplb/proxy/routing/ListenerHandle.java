@@ -18,6 +18,7 @@ public final class ListenerHandle {
     private final ListenerCounters counters;
     private final @Nullable String version;
     private volatile boolean retired;
+    private volatile boolean http3;
     private long retiredNanos;
 
     /** A listener for clients. */
@@ -48,6 +49,15 @@ public final class ListenerHandle {
     /** The version of the endpoints that parents reach here; null if it serves clients. */
     public @Nullable String version() {
         return version;
+    }
+
+    /** Whether the UDP port with the listener's number serves HTTP/3 now, so that clients may be told of it. */
+    public boolean http3() {
+        return http3;
+    }
+
+    public void http3(boolean served) {
+        http3 = served;
     }
 
     /** Whether the listener was closed. Its connections close as soon as nothing is in flight. */

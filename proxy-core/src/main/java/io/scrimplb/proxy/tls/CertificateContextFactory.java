@@ -22,7 +22,7 @@ final class CertificateContextFactory {
      * Sessions per certificate that are stored for clients without session tickets, about 1 KiB each. All common clients use
      * tickets.
      */
-    private static final int MAX_SESSIONS = 1000;
+    static final int MAX_SESSIONS = 1000;
 
     /** The same where a session keeps the chain of its client. */
     private static final int MAX_SESSIONS_WITH_CHAINS = 8;
@@ -98,7 +98,7 @@ final class CertificateContextFactory {
      * Only limits the size of a client's chain; see {@link ClientCertificate} for who judges it. Without a trust manager every context
      * would load the JDK's authorities, which takes time and memory.
      */
-    private static final class DeferredTrust implements X509TrustManager {
+    static final class DeferredTrust implements X509TrustManager {
         @Override
         public void checkClientTrusted(X509Certificate[] chain, String keyType) throws CertificateException {
             if (chain.length > ClientCertificate.MAX_CHAIN

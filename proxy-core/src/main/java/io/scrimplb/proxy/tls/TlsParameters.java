@@ -39,7 +39,7 @@ final class TlsParameters {
     static final List<Integer> RSA_SUITES = List.of(0xc02f, 0xc030, 0xcca8);
 
     /** The first one resists quantum computers (draft-ietf-tls-ecdhe-mlkem). The JDK's engine has its own list. */
-    private static final String[] GROUPS = {"X25519MLKEM768", "x25519", "secp256r1", "secp384r1"};
+    static final String[] GROUPS = {"X25519MLKEM768", "x25519", "secp256r1", "secp384r1"};
 
     private TlsParameters() {}
 

@@ -27,6 +27,15 @@ public final class Footprint {
     /** An HTTP/2 stream. */
     public static final int STREAM = 800;
 
+    /** A QUIC connection with its TLS state and the control streams of HTTP/3. Most of it comes from the C library. */
+    public static final int QUIC = 64_000;
+
+    /** More during a QUIC handshake. */
+    public static final int QUIC_HANDSHAKE = 32_000;
+
+    /** An HTTP/3 stream, which is a channel with a pipeline of its own. */
+    public static final int QUIC_STREAM = 3_500;
+
     /** A request or a session, without the bytes of its head. */
     public static final int EXCHANGE = 1_200;
 

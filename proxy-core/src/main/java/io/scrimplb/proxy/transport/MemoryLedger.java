@@ -69,6 +69,8 @@ public final class MemoryLedger {
     private long chargedBytes;
 
     private long maxChargedBytes;
+    private long passedBytes;
+    private long maxPassedBytes;
 
     /** The allocator's count at which the next audit is due. */
     private long maxAllocatedBytes;
@@ -102,6 +104,11 @@ public final class MemoryLedger {
         chargedBytes += bytes;
     }
 
+    /** Counts data that a native library may keep, which the allocator does not see. Enough of it makes an audit due. Closes nothing. */
+    public void passedToLibrary(int bytes) {
+        passedBytes += bytes;
+    }
+
     /** Number of audits so far. Each one has cancelled the charges before it. */
     public int audits() {
         return audits;
@@ -112,7 +119,7 @@ public final class MemoryLedger {
         if (auditing) {
             return;
         }
-        boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes;
+        boolean due = TightAllocator.unpooledBytes() > maxAllocatedBytes || passedBytes > maxPassedBytes;
         if (chargedBytes > maxChargedBytes) {
             due |= book(Area.HEAP, chargedBytes) > budget.limit(Area.HEAP);
             chargedBytes = 0;
@@ -192,6 +199,8 @@ public final class MemoryLedger {
     private void planNextAudit() {
         chargedBytes = 0;
         maxChargedBytes = step(Area.HEAP);
+        passedBytes = 0;
+        maxPassedBytes = 4 * step(Area.BUFFERS);
         maxAllocatedBytes = Math.max(
                 scarce ? budget.limit(Area.BUFFERS) : scarceBytes(),
                 TightAllocator.unpooledBytes() + step(Area.BUFFERS));

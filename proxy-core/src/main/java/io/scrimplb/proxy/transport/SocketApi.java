@@ -59,7 +59,7 @@ public enum SocketApi {
     }
 
     /** The system's error message, with the usual cause if the message is cryptic. */
-    static String reason(Throwable failure) {
+    public static String reason(Throwable failure) {
         Throwable innermost = failure;
         while (innermost.getCause() != null && innermost.getCause() != innermost) {
             innermost = innermost.getCause();

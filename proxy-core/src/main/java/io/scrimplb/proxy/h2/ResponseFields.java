@@ -1,0 +1,89 @@
+package io.scrimplb.proxy.h2;
+
+import io.scrimplb.proxy.http.Ascii;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.HeaderLines;
+import io.scrimplb.proxy.http.ResponseHead;
+import org.jspecify.annotations.Nullable;
+
+/** Turns response heads and trailers into the fields of HTTP/2 and HTTP/3 (RFC 9113, 8.3.2). One per event loop; not thread-safe. */
+public final class ResponseFields {
+    /** Takes the fields of a section in their order. */
+    public interface Sink {
+        /** @param code three digits */
+        void status(int code);
+
+        /** The name may be in any case. The array is valid only during the call. */
+        void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd);
+
+        void contentLength(long bytes);
+    }
+
+    private final ResponseHead local = new ResponseHead();
+    private int localEnd;
+
+    /**
+     * The head of an interim or final response.
+     *
+     * @param edits changes to the application's header; null for none
+     */
+    public static void head(ResponseHead head, @Nullable HeaderEdits edits, Sink out) {
+        out.status(head.status);
+        lines(head, edits, out);
+        for (int i = 0; edits != null && i < edits.count(); i++) {
+            HeaderEdit edit = edits.get(i);
+            if (edit.line().length > 0) {
+                HpackWriter.line(edit.line(), 0, edit.nameLength(), out);
+            }
+        }
+        if (head.lines.contentLength != HeaderLines.NO_LENGTH && head.status != 204 && head.status >= 200) {
+            out.contentLength(head.lines.contentLength);
+        }
+    }
+
+    static void lines(ResponseHead head, @Nullable HeaderEdits edits, Sink out) {
+        HeaderLines lines = head.lines;
+        byte[] b = head.bytes;
+        for (int i = 0; i < lines.count; i++) {
+            boolean accept = head.status == 101
+                    && Ascii.equals(b, lines.nameStart[i], lines.nameEnd[i], WebSocketKey.ACCEPT_FIELD);
+            if (!accept && head.passes(i, edits)) {
+                out.field(b, lines.nameStart[i], lines.nameEnd[i], lines.valueStart[i], lines.valueEnd[i]);
+            }
+        }
+    }
+
+    /** @param lines each with its CRLF, as returned by {@link io.scrimplb.proxy.http.TrailerFields#allowed} */
+    public static void trailer(byte[] lines, Sink out) {
+        int at = 0;
+        while (at < lines.length) {
+            at = HpackWriter.line(lines, at, HpackWriter.until(lines, at, ':'), out);
+        }
+    }
+
+    /**
+     * Parses the head of a reply of this proxy. The result is valid until the next call.
+     *
+     * @param reply as returned by {@link io.scrimplb.proxy.http.LocalReply#render}
+     */
+    public ResponseHead local(byte[] reply) {
+        localEnd = 4;
+        while (reply[localEnd - 1] != '\n'
+                || reply[localEnd - 2] != '\r'
+                || reply[localEnd - 3] != '\n'
+                || reply[localEnd - 4] != '\r') {
+            localEnd++;
+        }
+        String fault = local.parse(reply, localEnd);
+        if (fault != null) {
+            throw new IllegalStateException(fault);
+        }
+        return local;
+    }
+
+    /** Index of the body in that reply. */
+    public int localEnd() {
+        return localEnd;
+    }
+}

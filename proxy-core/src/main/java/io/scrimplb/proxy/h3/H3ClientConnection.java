@@ -1,0 +1,447 @@
+package io.scrimplb.proxy.h3;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.http3.DefaultHttp3GoAwayFrame;
+import io.netty.handler.codec.http3.DefaultHttp3SettingsFrame;
+import io.netty.handler.codec.http3.DefaultHttp3UnknownFrame;
+import io.netty.handler.codec.http3.Http3;
+import io.netty.handler.codec.http3.Http3ControlStreamFrame;
+import io.netty.handler.codec.http3.Http3ErrorCode;
+import io.netty.handler.codec.http3.Http3ServerConnectionHandler;
+import io.netty.handler.codec.http3.Http3Settings;
+import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicPathEvent;
+import io.netty.handler.codec.quic.QuicStreamChannel;
+import io.netty.handler.codec.quic.QuicStreamType;
+import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.h2.H2Limits;
+import io.scrimplb.proxy.h2.H2Resources;
+import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.telemetry.HandshakeResult;
+import io.scrimplb.proxy.tls.QuicContexts;
+import io.scrimplb.proxy.tls.TlsSession;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.SweepableHandler;
+import java.net.InetAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import javax.net.ssl.SSLException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A client's QUIC connection, from its first packet on. Each request is a stream. The connection ends when it was idle for too long, when
+ * its listener is closed, or when the client breaks a rule. Runs on the event loop of its socket.
+ *
+ * <p>The client keeps the address that it has proved in the handshake. If it moves to another one, it is asked to make a new connection for
+ * further requests, so that {@code allow}, bans and limits judge them rightly.
+ */
+final class H3ClientConnection extends SweepableHandler {
+    /** Unidirectional streams in the life of a connection. A client needs three, and Netty keeps each. */
+    static final int MAX_UNIDIRECTIONAL_STREAMS = 16;
+
+    /** Addresses and ports of a client that quiche keeps. It ignores packets from further ones. */
+    static final int MAX_PATHS = 8;
+
+    /** quiche keeps the ID of each stream that has ended. */
+    private static final int ENDED_STREAM_BYTES = 16;
+
+    /** As with HTTP/2, a head that is too large gets 431 up to this multiple of the limit. Beyond it the connection ends. */
+    private static final int HEAD_FACTOR = 2;
+
+    /** What QPACK counts for a field beside its name and value (RFC 9114, 4.2.2). */
+    private static final int FIELD_BYTES = 32;
+
+    /** A request may be silent for longer than a client or a NAT waits. Browsers give up after 30 s. */
+    private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+    /** A type that clients ignore (RFC 9114, 7.2.8). Netty offers no PING. */
+    private static final long RESERVED_FRAME = 0x40;
+
+    /** The ID in a GOAWAY that refuses no request yet (RFC 9114, 5.2). */
+    private static final long ALL_STREAMS = (1L << 62) - 4;
+
+    private static final int STREAM_ID_STEP = 4;
+    private static final Logger log = LoggerFactory.getLogger(H3ClientConnection.class);
+
+    /** Ends a pipeline that nobody reads. Netty would log a warning for what a client can cause there. */
+    static final ChannelHandler LAST = new Discarding();
+
+    private final Http3Port port;
+    private final H2Resources resources;
+    private final Loop loop;
+    private final QuicChannel channel;
+    private final ClientPeer peer;
+    private final Runnable proved;
+    private final QuicProgress progress;
+    private final List<H3ClientStream> streams = new ArrayList<>();
+
+    private boolean established;
+    private boolean closed;
+    private int unidirectional;
+
+    /** When the connection began, or its last stream ended, or GOAWAY was sent. */
+    private long idleSinceNanos;
+
+    private long nextStreamId;
+    private long movedBytes;
+    private long updatedNanos;
+
+    /** Streams that got a response, less those that were abandoned. A useful connection does not pay for others of its address. */
+    private long usefulness;
+
+    private boolean goingAway;
+    private long goAwayNanos;
+    private long firstRefusedId = ALL_STREAMS;
+
+    /** @param proved run when the handshake has ended, in whichever way */
+    H3ClientConnection(Http3Port port, H2Resources resources, QuicChannel channel, Runnable proved) {
+        this.port = port;
+        this.resources = resources;
+        this.loop = resources.loop();
+        this.channel = channel;
+        this.peer = ClientPeer.of(channel, new TlsSession("TLSv1.3", QuicContexts.HTTP_3, null));
+        this.proved = proved;
+        this.progress = new QuicProgress(loop.now());
+        this.idleSinceNanos = loop.now();
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        loop.memory().charge(heapBytes());
+        loop.addToSweep(this);
+        channel.closeFuture().addListener(done -> ended(HandshakeResult.ABORTED));
+    }
+
+    @Override
+    public void channelActive(ChannelHandlerContext ctx) {
+        if (closed) {
+            return;
+        }
+        established = true;
+        proved.run();
+        idleSinceNanos = loop.now();
+        listener().counters().handshake(loop.index(), HandshakeResult.OK);
+        if (context().bans().contains(peer.inet()) || !port.admission().admit(channel, peer.inet(), loop)) {
+            closeSoon(Http3ErrorCode.H3_REQUEST_REJECTED);
+            return;
+        }
+        LimitSpec limits = context().snapshot().limits();
+        long headBytes = (long) HEAD_FACTOR * limits.headerBytes() + (long) FIELD_BYTES * limits.headerCount();
+        var settings = new DefaultHttp3SettingsFrame(new Http3Settings().maxFieldSectionSize(headBytes));
+        ctx.pipeline().addLast(new Http3ServerConnectionHandler(new Requests(), LAST, null, settings, true));
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        QuicStreamChannel stream = (QuicStreamChannel) message;
+        loop.memory().charge(Footprint.QUIC_STREAM);
+        if (stream.type() == QuicStreamType.UNIDIRECTIONAL && ++unidirectional > MAX_UNIDIRECTIONAL_STREAMS) {
+            closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
+        }
+        // Without a next handler, Netty leaves it unregistered and unread.
+        if (!closed) {
+            ctx.fireChannelRead(stream);
+        }
+    }
+
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event instanceof QuicPathEvent.PeerMigrated moved
+                && !moved.remote().getAddress().equals(peer.inet())) {
+            goAway();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        log.debug("the QUIC connection of {} fails: {}", peer.inet(), cause.toString());
+        if (!established) {
+            ended(cause instanceof SSLException ? HandshakeResult.REFUSED : HandshakeResult.MALFORMED);
+            closeSoon(Http3ErrorCode.H3_GENERAL_PROTOCOL_ERROR);
+        } else if (cause instanceof RuntimeException || cause instanceof Error) {
+            resources.exchanges().unexpectedFailure(cause);
+            closeSoon(Http3ErrorCode.H3_INTERNAL_ERROR);
+        }
+    }
+
+    /** Returns whether a new request is served. If not, the client may send it again. */
+    private boolean admits(QuicStreamChannel stream) {
+        nextStreamId = Math.max(nextStreamId, stream.streamId() + STREAM_ID_STEP);
+        if (streams.size() >= H2Limits.MAX_STREAMS) {
+            // quiche allows a further stream only for one that the client has cancelled.
+            eachStream(H3ClientStream::endIfCancelled);
+        }
+        if (usefulness <= 0 && resources.abandoned().areTooMany(peer.inet(), loop.now())) {
+            closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
+        }
+        boolean throttled = streams.size() >= H2Limits.THROTTLED_STREAMS
+                && loop.memory().isThrottled(ClientAddresses.clientKey(peer.inet()));
+        return !closed && !throttled && stream.streamId() < firstRefusedId && streams.size() < H2Limits.MAX_STREAMS;
+    }
+
+    // ---- What streams use
+
+    H2Resources resources() {
+        return resources;
+    }
+
+    ProxyContext context() {
+        return resources.exchanges().context();
+    }
+
+    ListenerHandle listener() {
+        return port.listener();
+    }
+
+    ClientPeer peer() {
+        return peer;
+    }
+
+    void received(int bytes) {
+        movedBytes += bytes;
+        progress.read(bytes);
+        listener().counters().received(loop.index(), bytes);
+    }
+
+    void sent(int bytes) {
+        movedBytes += bytes;
+        progress.written(bytes, loop.now());
+        loop.memory().passedToLibrary(bytes);
+        listener().counters().sent(loop.index(), bytes);
+    }
+
+    /** A stream has got the head of an application's response. */
+    void answered() {
+        usefulness++;
+    }
+
+    /** A young stream has closed without a response. A trusted proxy brings many clients. */
+    void abandoned() {
+        if (--usefulness < 0 && !context().snapshot().trusted(listener()).contains(peer.inet())) {
+            resources.abandoned().add(peer.inet(), loop.now());
+        }
+    }
+
+    void streamClosed(H3ClientStream stream) {
+        if (streams.remove(stream)) {
+            idleSinceNanos = loop.now();
+            loop.memory().charge(-Footprint.QUIC_STREAM);
+        }
+    }
+
+    /** Asks the client to use another connection for further requests. Those that are on their way are still served. */
+    void goAway() {
+        if (!goingAway && established && !closed) {
+            goingAway = true;
+            goAwayNanos = loop.now();
+            idleSinceNanos = loop.now();
+            control(new DefaultHttp3GoAwayFrame(ALL_STREAMS));
+        }
+    }
+
+    private void control(Http3ControlStreamFrame frame) {
+        QuicStreamChannel control = Http3.getLocalControlStream(channel);
+        if (control == null) {
+            ReferenceCountUtil.release(frame);
+        } else {
+            var unused = control.writeAndFlush(frame);
+            progress.written(0, loop.now());
+        }
+    }
+
+    private void eachStream(Consumer<H3ClientStream> action) {
+        if (!streams.isEmpty()) {
+            List.copyOf(streams).forEach(action);
+        }
+    }
+
+    // ---- Deadlines and memory
+
+    @Override
+    public void sweep(long nowNanos) {
+        Snapshot.Deadlines deadlines = context().snapshot().deadlines();
+        if (!established) {
+            if (nowNanos - idleSinceNanos > deadlines.clientHeader()) {
+                ended(HandshakeResult.TIMEOUT);
+                abort();
+            }
+            return;
+        }
+        eachStream(stream -> stream.sweep(nowNanos));
+        updateProgress();
+        drain();
+        // Data of an upload that was broken off is gone, but would count for as long as the connection lasts.
+        if (streams.isEmpty()
+                && (nowNanos - idleSinceNanos > deadlines.clientIdle()
+                        || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
+            goAway();
+        }
+        if (goingAway && firstRefusedId == ALL_STREAMS && nowNanos - goAwayNanos > progress.reactionNanos()) {
+            firstRefusedId = nextStreamId;
+            control(new DefaultHttp3GoAwayFrame(firstRefusedId));
+        }
+        if (!streams.isEmpty() && progress.quietNanos(nowNanos) > KEEP_ALIVE_NANOS) {
+            QuicStreamChannel control = Http3.getLocalControlStream(channel);
+            if (control != null && control.isWritable()) {
+                control(new DefaultHttp3UnknownFrame(RESERVED_FRAME, Unpooled.EMPTY_BUFFER));
+            }
+        }
+        // A client that keeps sending packets is never quiet.
+        if (streams.isEmpty()
+                && firstRefusedId != ALL_STREAMS
+                && (progress.mayClose(idleSinceNanos, nowNanos)
+                        || nowNanos - idleSinceNanos > LingeringClose.SENDING_NANOS)) {
+            close(Http3ErrorCode.H3_NO_ERROR);
+        }
+    }
+
+    private void updateProgress() {
+        if (established && !closed) {
+            updatedNanos = loop.now();
+            progress.update(channel, !streams.stream().allMatch(H3ClientStream::isWritable), loop.now());
+        }
+    }
+
+    /** Some clients send no request after a GOAWAY, so a new connection is given time for its first one. */
+    @Override
+    public void drain() {
+        if (port.drains()
+                && (nextStreamId > 0 || loop.now() - idleSinceNanos > context().firstRequestNanos())) {
+            goAway();
+        }
+    }
+
+    @Override
+    public Channel clientChannel() {
+        return channel;
+    }
+
+    @Override
+    public long heapBytes() {
+        long bytes = Footprint.QUIC
+                + (established ? nextStreamId / STREAM_ID_STEP * ENDED_STREAM_BYTES : Footprint.QUIC_HANDSHAKE);
+        for (H3ClientStream stream : streams) {
+            bytes += stream.heapBytes();
+        }
+        return bytes;
+    }
+
+    @Override
+    public long heldBytes() {
+        if (updatedNanos != loop.now()) {
+            updateProgress();
+        }
+        long bytes = progress.heldBytes();
+        for (H3ClientStream stream : streams) {
+            bytes += stream.heldBytes();
+        }
+        return bytes;
+    }
+
+    @Override
+    public long progressMark() {
+        return movedBytes;
+    }
+
+    @Override
+    public boolean isBusy() {
+        return !streams.isEmpty();
+    }
+
+    @Override
+    public void endForwarded(Predicate<InetAddress> banned) {
+        eachStream(stream -> stream.endForwarded(banned));
+    }
+
+    // ---- The end
+
+    @Override
+    public void evict() {
+        boolean busy = isBusy();
+        eachStream(H3ClientStream::evict);
+        ended(HandshakeResult.CROWDED_OUT);
+        close(busy ? Http3ErrorCode.H3_EXCESSIVE_LOAD : Http3ErrorCode.H3_NO_ERROR);
+    }
+
+    @Override
+    public void abort() {
+        close(isBusy() ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_NO_ERROR);
+    }
+
+    /** For callers inside Netty's codec, which goes on to use the native connection. */
+    private void closeSoon(Http3ErrorCode code) {
+        ended(HandshakeResult.ABORTED);
+        loop.executor().execute(() -> close(code));
+    }
+
+    private void close(Http3ErrorCode code) {
+        if (channel.isOpen()) {
+            var unused = established ? channel.close(true, code.code(), Unpooled.EMPTY_BUFFER) : channel.close();
+        }
+        ended(HandshakeResult.ABORTED);
+    }
+
+    /** @param result of the handshake, if that was not complete */
+    private void ended(HandshakeResult result) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        loop.removeFromSweep(this);
+        if (!established) {
+            listener().counters().handshake(loop.index(), result);
+        }
+        // Later, because the connection may close while an exchange writes to it.
+        loop.executor().execute(() -> eachStream(H3ClientStream::gone));
+        channel.closeFuture().addListener(done -> {
+            proved.run();
+            port.release();
+        });
+    }
+
+    /** Sets up the stream of each request. */
+    private final class Requests extends ChannelInitializer<QuicStreamChannel> {
+        @Override
+        protected void initChannel(QuicStreamChannel stream) {
+            if (admits(stream)) {
+                H3ClientStream begun = new H3ClientStream(H3ClientConnection.this, stream);
+                streams.add(begun);
+                ChannelPipeline pipeline = stream.pipeline().addFirst(begun.output());
+                pipeline.addBefore(pipeline.context(LAST).name(), null, begun);
+            } else {
+                loop.memory().charge(-Footprint.QUIC_STREAM);
+                H3StreamOutput.reset(stream, Http3ErrorCode.H3_REQUEST_REJECTED);
+            }
+        }
+    }
+
+    @ChannelHandler.Sharable
+    private static final class Discarding extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            ReferenceCountUtil.release(message);
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            log.debug("{} fails: {}", ctx.channel(), cause.toString());
+        }
+    }
+}

@@ -1,0 +1,549 @@
+package io.scrimplb.proxy.h3;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.AdaptiveRecvByteBufAllocator;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.socket.ChannelInputShutdownReadComplete;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.http3.Http3DataFrame;
+import io.netty.handler.codec.http3.Http3ErrorCode;
+import io.netty.handler.codec.http3.Http3Exception;
+import io.netty.handler.codec.http3.Http3HeadersFrame;
+import io.netty.handler.codec.http3.Http3HeadersValidationException;
+import io.netty.handler.codec.quic.QuicException;
+import io.netty.handler.codec.quic.QuicStreamChannel;
+import io.netty.util.AsciiString;
+import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.exchange.ClientStream;
+import io.scrimplb.proxy.exchange.EndpointStream;
+import io.scrimplb.proxy.exchange.Exchange;
+import io.scrimplb.proxy.exchange.ExchangeRecord;
+import io.scrimplb.proxy.exchange.RequestFacts;
+import io.scrimplb.proxy.exchange.UpgradedExchange;
+import io.scrimplb.proxy.h2.AbandonedStreams;
+import io.scrimplb.proxy.h2.BodyDiscarder;
+import io.scrimplb.proxy.h2.FieldSection;
+import io.scrimplb.proxy.h2.Grpc;
+import io.scrimplb.proxy.h2.H2Resources;
+import io.scrimplb.proxy.h2.RequestTranslator;
+import io.scrimplb.proxy.h2.ResponseFields;
+import io.scrimplb.proxy.http.HeaderLines;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.MalformedBodyException;
+import io.scrimplb.proxy.http.MessageBody;
+import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.http.TrailerFields;
+import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.transport.Footprint;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.util.Arrays;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/** One stream of a client's connection: a request and its response. The last handler of that stream; runs on its event loop. */
+final class H3ClientStream extends ChannelInboundHandlerAdapter implements ClientStream {
+    /** A read mostly gets one packet. Netty's codec keeps the buffer of an incomplete frame, so the loop's shared one would be too large. */
+    static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(512, 1024, 16 * 1024);
+
+    private static final String PROTOCOL = "HTTP/3.0";
+
+    private final H3ClientConnection connection;
+    private final H2Resources resources;
+    private final QuicStreamChannel stream;
+    private final H3StreamOutput output;
+    private final BodyDiscarder unwanted = new BodyDiscarder();
+    private final long begunNanos;
+
+    /** The head in HTTP/1.1 form, until it is known whether a body follows. */
+    private byte @Nullable [] waitingHead;
+
+    private @Nullable Exchange exchange;
+
+    /** Data that the endpoint does not take yet. The stream is not read meanwhile, so it is one read at most. */
+    private ByteBuf held = Unpooled.EMPTY_BUFFER;
+
+    private byte[] trailers = TrailerFields.NONE;
+    private boolean headCame;
+    private boolean likelyBodiless;
+    private boolean grpc;
+    private boolean inputEnded;
+    private boolean responded;
+    private boolean flushPlanned;
+    private boolean closed;
+    private long bytesIn;
+
+    /** Bytes of the buffers that Netty's codec may keep for an incomplete frame. */
+    private int undecodedBytes;
+
+    private int lastReadBytes;
+
+    H3ClientStream(H3ClientConnection connection, QuicStreamChannel stream) {
+        this.connection = connection;
+        this.resources = connection.resources();
+        this.stream = stream;
+        this.output = new H3StreamOutput(connection, this, stream);
+        this.begunNanos = now();
+    }
+
+    H3StreamOutput output() {
+        return output;
+    }
+
+    private long now() {
+        return resources.loop().now();
+    }
+
+    // ---- The request
+
+    /** Bytes have arrived, and are about to be decoded. */
+    void arrived(ByteBuf bytes) {
+        bytesIn += bytes.readableBytes();
+        lastReadBytes = bytes.capacity();
+        undecodedBytes = (int) Math.min(Integer.MAX_VALUE, (long) undecodedBytes + lastReadBytes);
+        connection.received(bytes.readableBytes());
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object frame) {
+        undecodedBytes = lastReadBytes;
+        try {
+            if (closed) {
+                return;
+            }
+            if (frame instanceof Http3DataFrame data) {
+                data(data.content());
+            } else if (frame instanceof Http3HeadersFrame fields && !headCame) {
+                request(section(fields));
+            } else if (frame instanceof Http3HeadersFrame fields) {
+                begin();
+                trailers = section(fields).trailerLines();
+                resources.loop().memory().charge(trailers.length);
+            }
+        } catch (MalformedBodyException e) {
+            malformed(String.valueOf(e.getMessage()));
+        } finally {
+            ReferenceCountUtil.release(frame);
+        }
+    }
+
+    private FieldSection section(Http3HeadersFrame frame) {
+        LimitSpec limits = connection.context().snapshot().limits();
+        FieldSection section = resources.section();
+        section.begin(limits.headerBytes(), limits.headerCount());
+        frame.headers().forEach(field -> section.add(field.getKey(), field.getValue()));
+        likelyBodiless = AsciiString.contentEquals("GET", frame.headers().method())
+                || AsciiString.contentEquals("HEAD", frame.headers().method());
+        return section;
+    }
+
+    private void request(FieldSection fields) {
+        headCame = true;
+        if (fields.overflown()) {
+            refuse(LocalReply.HEAD_TOO_LARGE, false, true);
+            return;
+        }
+        RequestTranslator requests = resources.requestTranslator();
+        String fault = requests.translate(fields, true, false);
+        LocalReply refusal = requests.refusal();
+        if (fault != null || requests.webSocketKey() != null) {
+            // Our SETTINGS do not offer extended CONNECT, so browsers open WebSockets by TCP.
+            malformed(fault == null ? "an extended CONNECT" : fault);
+        } else if (refusal != null) {
+            refuse(refusal, false, true);
+        } else {
+            grpc = Grpc.isCall(fields);
+            likelyBodiless &= requests.contentLength() == HeaderLines.NO_LENGTH;
+            waitingHead = Arrays.copyOf(requests.form().array(), requests.form().length());
+            resources.loop().memory().charge(waitingHead.length);
+        }
+    }
+
+    /** Begins the exchange, unless that has happened. HTTP/3 does not say in the head whether a body follows. */
+    private void begin() {
+        byte[] form = waitingHead;
+        if (form == null || closed) {
+            return;
+        }
+        waitingHead = null;
+        resources.loop().memory().charge(-form.length);
+        RequestHead head = resources.exchanges().requestHead();
+        LocalReply refusal =
+                head.parse(form, form.length, connection.context().snapshot().limits());
+        if (refusal != null) {
+            refuse(refusal, head.complete && head.prefersJson(), !head.methodIs("HEAD"));
+            return;
+        }
+        head.http2 = true;
+        head.http3 = true;
+        head.endsStream = inputEnded;
+        Exchange begun = resources.exchanges().takeExchange();
+        exchange = begun;
+        begun.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
+    }
+
+    private void data(ByteBuf data) {
+        begin();
+        Exchange current = exchange;
+        if (current == null) {
+            unwanted.add(data.readableBytes(), now());
+            return;
+        }
+        if (!held.isReadable() && !current.endpointIsFull()) {
+            current.forwardBody(data);
+        }
+        if (data.isReadable() && exchange == current) {
+            if (held.capacity() == 0) {
+                held = alloc().directBuffer(data.readableBytes());
+            }
+            held.writeBytes(data);
+            stream.config().setAutoRead(false);
+        }
+    }
+
+    @Override
+    public void channelReadComplete(ChannelHandlerContext ctx) {
+        // If the client has ended its part, that is told next.
+        if (!likelyBodiless && !stream.isInputShutdown()) {
+            begin();
+        }
+        if (exchange != null && !flushPlanned) {
+            // Each packet is a read of its own. One write to the endpoint takes all of this turn.
+            flushPlanned = true;
+            ctx.executor().execute(() -> {
+                flushPlanned = false;
+                flushEndpoint();
+            });
+        }
+    }
+
+    private void flushEndpoint() {
+        if (exchange != null) {
+            exchange.flushEndpoint();
+        }
+    }
+
+    /** Netty's codec passes this event on only if the body has its announced length. */
+    @Override
+    public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+        if (event != ChannelInputShutdownReadComplete.INSTANCE || closed) {
+            return;
+        }
+        inputEnded = true;
+        undecodedBytes = 0;
+        if (!headCame) {
+            close(Http3ErrorCode.H3_REQUEST_INCOMPLETE);
+            return;
+        }
+        begin();
+        advance();
+        flushEndpoint();
+        closeIfDone();
+    }
+
+    @Override
+    public void advance() {
+        Exchange current = exchange;
+        while (current != null && exchange == current && held.isReadable() && !current.endpointIsFull()) {
+            // The exchange may end meanwhile, which drops the data.
+            ByteBuf waiting = held.retain();
+            int before = waiting.readableBytes();
+            try {
+                current.forwardBody(waiting);
+                if (waiting.readableBytes() == before) {
+                    return;
+                }
+            } finally {
+                waiting.release();
+            }
+        }
+        if (current != null && exchange == current && !held.isReadable()) {
+            readOn();
+            if (inputEnded) {
+                current.endBody(trailers);
+            }
+        }
+    }
+
+    /** Drops the held data. Reads in a later task, since a read would call the exchange that is calling. */
+    private void readOn() {
+        held.release();
+        held = Unpooled.EMPTY_BUFFER;
+        if (!closed && !stream.config().isAutoRead()) {
+            stream.eventLoop().execute(() -> {
+                resources.loop().tick();
+                stream.config().setAutoRead(!held.isReadable());
+            });
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        if (cause instanceof IOException || cause instanceof QuicException) {
+            gone();
+        } else if (cause instanceof Http3Exception
+                || cause instanceof Http3HeadersValidationException
+                || cause instanceof DecoderException
+                || cause instanceof IllegalArgumentException) {
+            malformed("an invalid HTTP/3 message");
+        } else {
+            resources.exchanges().unexpectedFailure(cause);
+            close(Http3ErrorCode.H3_INTERNAL_ERROR);
+        }
+    }
+
+    private void refuse(LocalReply reply, boolean json, boolean withBody) {
+        String requestId = resources.exchanges().requestIds().next();
+        send(reply.render(json, requestId, true, withBody));
+        ExchangeRecord.refused(resources.exchanges(), this, PROTOCOL, reply, requestId, begunNanos, (int) bytesOut());
+        exchangeEnded(false);
+    }
+
+    private void malformed(String fault) {
+        if (!closed && exchange == null && !responded) {
+            String requestId = resources.exchanges().requestIds().next();
+            ExchangeRecord.refused(
+                    resources.exchanges(), this, PROTOCOL, LocalReply.badRequest(fault), requestId, begunNanos, 0);
+        }
+        close(Http3ErrorCode.H3_MESSAGE_ERROR);
+    }
+
+    // ---- The response
+
+    @Override
+    public void interim(ResponseHead head) {
+        output.head(head, null);
+        output.send();
+    }
+
+    @Override
+    public void responseHead(ResponseHead head, RequestFacts facts, MessageBody body, boolean mayPersist) {
+        responded = true;
+        connection.answered();
+        body.contentOf(head, facts.isHead);
+        body.editTrailers(facts.responseEdits());
+        output.head(head, facts.responseEdits());
+    }
+
+    @Override
+    public void responseBody(ByteBuf part, boolean last) {
+        output.data(part);
+    }
+
+    @Override
+    public void responseEnd(byte[] lines) {
+        if (lines.length > 0) {
+            output.trailer(lines);
+        }
+    }
+
+    @Override
+    public void reply(LocalReply reply, RequestFacts facts, boolean mayPersist) {
+        send((grpc ? Grpc.reply(reply) : reply).render(facts.prefersJson, facts.requestId(), true, !facts.isHead));
+    }
+
+    /** @param reply in HTTP/1.1 form */
+    private void send(byte[] reply) {
+        responded = true;
+        ResponseFields fields = resources.responseFields();
+        output.head(fields.local(reply), null);
+        output.data(Unpooled.wrappedBuffer(reply, fields.localEnd(), reply.length - fields.localEnd()));
+        output.end(now());
+    }
+
+    @Override
+    public void flush() {
+        output.send();
+    }
+
+    @Override
+    public boolean isWritable() {
+        return output.isWritable();
+    }
+
+    /** QUIC has taken everything that waited. */
+    void writable() {
+        if (exchange != null) {
+            exchange.clientWritable();
+        } else {
+            closeIfDone();
+        }
+    }
+
+    @Override
+    public void refuseNewStreams() {
+        connection.goAway();
+    }
+
+    /** No request asks for it, and the exchange refuses an upgrade that was not asked for. */
+    @Override
+    public void upgraded(
+            ResponseHead head, UpgradedExchange upgrade, EndpointStream endpoint, ByteBuf afterHead, long idleNanos) {
+        throw new IllegalStateException("HTTP/3 has no upgrades");
+    }
+
+    // ---- The end
+
+    @Override
+    public void forget(Exchange ended) {
+        if (exchange == ended) {
+            exchange = null;
+            readOn();
+        }
+    }
+
+    @Override
+    public void exchangeEnded(boolean requestRead) {
+        unwanted.begin(now());
+        output.end(now());
+        closeIfDone();
+    }
+
+    private void closeIfDone() {
+        if (output.isSent() && (inputEnded || unwanted.over(now()))) {
+            close(Http3ErrorCode.H3_NO_ERROR);
+        }
+    }
+
+    @Override
+    public void cut(boolean clientStalls) {
+        if (grpc && !clientStalls) {
+            responseEnd(Grpc.lostTrailers());
+            exchangeEnded(false);
+        } else {
+            output.send();
+            close(clientStalls ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_INTERNAL_ERROR);
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext ctx) {
+        gone();
+    }
+
+    /** The client has cancelled the request, or the connection has ended. */
+    void gone() {
+        close(Http3ErrorCode.H3_REQUEST_CANCELLED);
+    }
+
+    void endIfCancelled() {
+        if (!closed && !output.isSent() && QuicInternals.isCancelled(stream)) {
+            gone();
+        }
+    }
+
+    /** @param code for the client, unless its response is complete */
+    private void close(Http3ErrorCode code) {
+        if (closed) {
+            return;
+        }
+        closed = true;
+        connection.streamClosed(this);
+        if (!responded && now() - begunNanos < AbandonedStreams.PATIENT_NANOS) {
+            connection.abandoned();
+        }
+        output.close(code);
+        readOn();
+        if (exchange != null) {
+            exchange.clientGone();
+        }
+    }
+
+    void sweep(long nowNanos) {
+        endIfCancelled();
+        Snapshot.Deadlines deadlines = connection.context().snapshot().deadlines();
+        if (exchange != null) {
+            exchange.sweep(nowNanos);
+        } else if (output.isSent()) {
+            closeIfDone();
+        } else if (output.hasEnded()
+                ? output.stalls(nowNanos, deadlines)
+                : nowNanos - begunNanos > deadlines.clientHeader()) {
+            close(output.hasEnded() ? Http3ErrorCode.H3_REQUEST_CANCELLED : Http3ErrorCode.H3_REQUEST_INCOMPLETE);
+        }
+    }
+
+    void endForwarded(Predicate<InetAddress> banned) {
+        if (exchange != null) {
+            exchange.endForwarded(banned);
+        }
+    }
+
+    /** The connection is about to close to keep the memory budget. */
+    void evict() {
+        if (exchange != null) {
+            exchange.evict();
+        }
+        gone();
+    }
+
+    long heapBytes() {
+        return Footprint.QUIC_STREAM
+                + trailers.length
+                + (waitingHead == null ? 0 : waitingHead.length)
+                + (exchange == null ? 0 : exchange.heapBytes());
+    }
+
+    long heldBytes() {
+        return (long) undecodedBytes
+                + held.capacity()
+                + output.heldBytes()
+                + (exchange == null ? 0 : exchange.heldBytes());
+    }
+
+    // ---- What it is
+
+    @Override
+    public ListenerHandle listener() {
+        return connection.listener();
+    }
+
+    @Override
+    public ClientPeer peer() {
+        return connection.peer();
+    }
+
+    @Override
+    public ByteBufAllocator alloc() {
+        return stream.alloc();
+    }
+
+    @Override
+    public long pendingMark() {
+        return output.bytesTaken();
+    }
+
+    @Override
+    public long bytesIn() {
+        return bytesIn;
+    }
+
+    @Override
+    public long bytesInBeforeHead() {
+        return 0;
+    }
+
+    @Override
+    public long bytesOut() {
+        return output.bytesOut();
+    }
+
+    @Override
+    public long bytesTaken() {
+        return output.bytesTaken();
+    }
+
+    @Override
+    public void countIn(int bytes) {}
+
+    @Override
+    public void countOut(int bytes) {}
+}

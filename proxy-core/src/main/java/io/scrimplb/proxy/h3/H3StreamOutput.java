@@ -1,0 +1,272 @@
+package io.scrimplb.proxy.h3;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelDuplexHandler;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import io.netty.handler.codec.http3.DefaultHttp3DataFrame;
+import io.netty.handler.codec.http3.DefaultHttp3Headers;
+import io.netty.handler.codec.http3.DefaultHttp3HeadersFrame;
+import io.netty.handler.codec.http3.Http3ErrorCode;
+import io.netty.handler.codec.http3.Http3Headers;
+import io.netty.handler.codec.http3.Http3RequestStreamFrame;
+import io.netty.handler.codec.quic.DefaultQuicStreamFrame;
+import io.netty.handler.codec.quic.QuicStreamChannel;
+import io.netty.util.AsciiString;
+import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.h2.ResponseFields;
+import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.ResponseHead;
+import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.transport.MinimumRate;
+import io.scrimplb.proxy.transport.StallTimer;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends heads, data and trailers on a stream. It is the handler next to QUIC, and joins the frames that Netty's codec encodes: each write
+ * becomes at least one packet. Also counts the bytes that arrive. Runs on the stream's event loop.
+ */
+final class H3StreamOutput extends ChannelDuplexHandler implements ResponseFields.Sink {
+    /** So many bytes are given to QUIC without waiting for {@link #send}. */
+    private static final int BATCH_BYTES = 16 * 1024;
+
+    /** Holds a small response with its head, and comes from a pool. */
+    private static final int FIRST_BYTES = 1024;
+
+    private final H3ClientConnection connection;
+    private final H3ClientStream owner;
+    private final QuicStreamChannel stream;
+    private final StallTimer finish = new StallTimer();
+    private final MinimumRate rate = new MinimumRate();
+    private @Nullable ChannelHandlerContext context;
+    private @Nullable Http3Headers section;
+
+    /** Frames that QUIC has not got yet. */
+    private ByteBuf pending = Unpooled.EMPTY_BUFFER;
+
+    /** The one write of which QUIC has not taken everything. */
+    private ByteBuf sending = Unpooled.EMPTY_BUFFER;
+
+    private boolean blocked;
+    private boolean ended;
+    private boolean finWritten;
+    private boolean closed;
+    private long bytesOut;
+    private long bytesTaken;
+
+    H3StreamOutput(H3ClientConnection connection, H3ClientStream owner, QuicStreamChannel stream) {
+        this.connection = connection;
+        this.owner = owner;
+        this.stream = stream;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        context = ctx;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        owner.arrived((ByteBuf) message);
+        ctx.fireChannelRead(message);
+    }
+
+    // ---- Frames
+
+    /** @param edits changes to the application's header; null for none */
+    void head(ResponseHead head, @Nullable HeaderEdits edits) {
+        section = new DefaultHttp3Headers(false);
+        ResponseFields.head(head, edits, this);
+        writeSection();
+    }
+
+    /** @param lines each with its CRLF */
+    void trailer(byte[] lines) {
+        section = new DefaultHttp3Headers(false);
+        ResponseFields.trailer(lines, this);
+        writeSection();
+    }
+
+    private void writeSection() {
+        frame(new DefaultHttp3HeadersFrame(Objects.requireNonNull(section)));
+        section = null;
+    }
+
+    @Override
+    public void status(int code) {
+        Objects.requireNonNull(section).status(Integer.toString(code));
+    }
+
+    @Override
+    public void field(byte[] from, int nameStart, int nameEnd, int valueStart, int valueEnd) {
+        Objects.requireNonNull(section)
+                .add(
+                        new AsciiString(from, nameStart, nameEnd - nameStart, false).toLowerCase(),
+                        new AsciiString(from, valueStart, valueEnd - valueStart, false));
+    }
+
+    @Override
+    public void contentLength(long bytes) {
+        Objects.requireNonNull(section).add(HttpHeaderNames.CONTENT_LENGTH, Long.toString(bytes));
+    }
+
+    /** Takes ownership of {@code part}. */
+    void data(ByteBuf part) {
+        if (part.isReadable()) {
+            frame(new DefaultHttp3DataFrame(part));
+        } else {
+            part.release();
+        }
+    }
+
+    private void frame(Http3RequestStreamFrame frame) {
+        if (closed || ended || !stream.isOpen()) {
+            ReferenceCountUtil.release(frame);
+            return;
+        }
+        var unused = stream.write(frame, stream.voidPromise());
+        if (pending.readableBytes() >= BATCH_BYTES) {
+            send();
+        }
+    }
+
+    /** Takes an encoded frame. It is copied, because a body may be in the read buffer that all connections of the loop share. */
+    @Override
+    public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+        ByteBuf frame = (ByteBuf) message;
+        try {
+            int size = frame.readableBytes();
+            if (pending.writableBytes() < size) {
+                int needed = pending.readableBytes() + size;
+                ByteBuf joined = ctx.alloc()
+                        .directBuffer(Math.max(FIRST_BYTES, needed + pending.readableBytes() / 2))
+                        .writeBytes(pending);
+                pending.release();
+                pending = joined;
+            }
+            pending.writeBytes(frame);
+            bytesOut += size;
+            promise.trySuccess();
+        } finally {
+            frame.release();
+        }
+    }
+
+    // ---- Sending
+
+    /** The response is complete. The client may read the rest slowly, as long as it reads something. */
+    void end(long nowNanos) {
+        if (!ended) {
+            ended = true;
+            finish.restart(nowNanos);
+            rate.restart();
+            send();
+        }
+    }
+
+    /** Gives the frames to QUIC, unless it has not taken the last ones yet. */
+    void send() {
+        if (closed || blocked || finWritten || (!ended && !pending.isReadable())) {
+            return;
+        }
+        ChannelHandlerContext ctx = Objects.requireNonNull(context);
+        ByteBuf part = pending.isReadable() ? pending : ctx.alloc().directBuffer(1);
+        int size = part.readableBytes();
+        pending = Unpooled.EMPTY_BUFFER;
+        finWritten = ended;
+        ChannelFuture taken = ctx.write(ended ? new DefaultQuicStreamFrame(part, true) : part);
+        if (taken.isSuccess()) {
+            count(size);
+            return;
+        }
+        blocked = true;
+        sending = taken.isDone() ? Unpooled.EMPTY_BUFFER : part;
+        // In a task of its own, because Netty completes the write while it goes through the streams of the native
+        // connection.
+        taken.addListener(done -> {
+            sending = Unpooled.EMPTY_BUFFER;
+            if (done.isSuccess()) {
+                count(size);
+            }
+            ctx.executor().execute(() -> resume(done.isSuccess()));
+        });
+    }
+
+    private void count(int bytes) {
+        bytesTaken += bytes;
+        connection.sent(bytes);
+    }
+
+    private void resume(boolean taken) {
+        connection.resources().loop().tick();
+        if (!taken) {
+            owner.gone();
+            return;
+        }
+        blocked = false;
+        send();
+        if (!blocked) {
+            owner.writable();
+        }
+    }
+
+    boolean isWritable() {
+        return !blocked;
+    }
+
+    boolean hasEnded() {
+        return ended;
+    }
+
+    /** Whether QUIC has taken the whole response. */
+    boolean isSent() {
+        return finWritten && !blocked;
+    }
+
+    long bytesOut() {
+        return bytesOut;
+    }
+
+    long bytesTaken() {
+        return bytesTaken + sending.readerIndex();
+    }
+
+    /** Bytes of memory that the waiting frames take. */
+    int heldBytes() {
+        return pending.capacity() + sending.capacity();
+    }
+
+    /** Whether the client reads the rest of a complete response too slowly, or has stopped. */
+    boolean stalls(long nowNanos, Snapshot.Deadlines deadlines) {
+        return finish.still(bytesTaken(), nowNanos) > deadlines.clientIdle()
+                || (deadlines.minBytesPerSecond() > 0
+                        && rate.isTooSlow(
+                                bytesTaken(), deadlines.minBytesPerSecond(), deadlines.rateGrace(), nowNanos));
+    }
+
+    /** Drops what waits. Unless the response is sent, the client gets an error code in place of its end. */
+    void close(Http3ErrorCode code) {
+        closed = true;
+        pending.release();
+        pending = Unpooled.EMPTY_BUFFER;
+        if (!isSent()) {
+            reset(stream, code);
+        } else if (stream.isOpen()) {
+            // Asks the client to send no more of its request (RFC 9114, 4.1).
+            var unused = stream.shutdownInput(Http3ErrorCode.H3_NO_ERROR.code());
+            QuicInternals.forget(stream);
+        }
+    }
+
+    /** Breaks off both directions of a stream. */
+    static void reset(QuicStreamChannel stream, Http3ErrorCode code) {
+        if (stream.isOpen()) {
+            var unused = stream.shutdown(code.code());
+            QuicInternals.forget(stream);
+        }
+    }
+}

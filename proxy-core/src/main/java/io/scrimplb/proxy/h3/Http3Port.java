@@ -1,0 +1,221 @@
+package io.scrimplb.proxy.h3;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.handler.codec.quic.Quic;
+import io.scrimplb.proxy.h2.H2Resources;
+import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.routing.RouteTable;
+import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.tls.QuicContexts;
+import io.scrimplb.proxy.transport.DatagramService;
+import io.scrimplb.proxy.transport.DatagramSockets;
+import io.scrimplb.proxy.transport.DatagramState;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.SocketApi;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.security.SecureRandom;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The UDP port at which a TLS listener also serves HTTP/3. Threads as for {@link DatagramService}, unless a method says otherwise. */
+public final class Http3Port implements DatagramService {
+    /** Datagrams that may wait for another event loop, each of at most {@link QuicSocket#MAX_DATAGRAM_BYTES}. */
+    static final int MAX_PASSING = 512;
+
+    /** Begins the description of a {@link DatagramState}. The key and the inboxes of {@link HandoverRelay} follow, separated by spaces. */
+    private static final String FORMAT = "quic1";
+
+    private static final Logger log = LoggerFactory.getLogger(Http3Port.class);
+
+    /** The limits on connections, which hold for TCP and QUIC together. Each counts a connection until it closes, or refuses it. */
+    public interface Admission {
+        /** The limit for all clients. */
+        boolean enter(Channel connection, Loop loop);
+
+        /** The limit for one client. Only for an address that is proved, since a forged one would use up what belongs to somebody else. */
+        boolean admit(Channel connection, InetAddress client, Loop loop);
+    }
+
+    private final List<H2Resources> resources;
+    private final ProxyContext context;
+    private final ListenerHandle listener;
+    private final Admission admission;
+    private final QuicContexts tls;
+    private final HandoverRelay relay;
+    private final int tag;
+    private final AtomicInteger passing = new AtomicInteger();
+
+    /** Open connections, and one more until the port is closed. */
+    private final AtomicInteger users = new AtomicInteger(1);
+
+    private volatile byte[] key = new byte[ConnectionIds.KEY_BYTES];
+    private volatile @Nullable DatagramSockets sockets;
+    private volatile @Nullable Runnable closeSockets;
+
+    /** @param resources of each event loop, in their order */
+    public Http3Port(List<H2Resources> resources, ProxyContext context, ListenerHandle listener, Admission admission) {
+        this.resources = List.copyOf(resources);
+        this.context = context;
+        this.listener = listener;
+        this.admission = admission;
+        this.tls = new QuicContexts(() -> context.snapshot().certificates(), this::needsTcp);
+        this.relay = new HandoverRelay(resources.get(0).loop(), this::relayed);
+        SecureRandom random = new SecureRandom();
+        random.nextBytes(key);
+        this.tag = random.nextInt();
+    }
+
+    /** Why this machine cannot serve HTTP/3, in one line; null if it can. The first call loads the native library. */
+    public static @Nullable String missing() {
+        try {
+            if (!Quic.isAvailable()) {
+                return "its native library is only for Linux with glibc on x86-64 and aarch64 ("
+                        + SocketApi.reason(Quic.unavailabilityCause()) + ")";
+            }
+            QuicInternals.check();
+            return null;
+        } catch (LinkageError e) {
+            return SocketApi.reason(e);
+        }
+    }
+
+    /** QUIC cannot be passed through, and Netty cannot ask for a client certificate depending on the host. */
+    private boolean needsTcp(String host) {
+        Snapshot snapshot = context.snapshot();
+        RouteTable routes = snapshot.routes(listener);
+        return routes == null || routes.needsClientCertificate(host) || snapshot.passthrough(listener, host) != null;
+    }
+
+    @Override
+    public List<Loop> loops() {
+        return resources.stream().map(H2Resources::loop).toList();
+    }
+
+    @Override
+    public void attach(DatagramSockets.Socket socket) {
+        sockets = socket.port();
+        socket.channel()
+                .pipeline()
+                .addLast(new QuicSocket(this, resources.get(socket.loop().index()), socket));
+    }
+
+    // ---- For sockets and connections, on their event loops
+
+    ListenerHandle listener() {
+        return listener;
+    }
+
+    Admission admission() {
+        return admission;
+    }
+
+    QuicContexts tls() {
+        return tls;
+    }
+
+    HandoverRelay relay() {
+        return relay;
+    }
+
+    int tag() {
+        return tag;
+    }
+
+    byte[] key() {
+        return key;
+    }
+
+    /** Whether connections have to end as soon as nothing is in flight. */
+    boolean drains() {
+        return closeSockets != null || context.drains(listener);
+    }
+
+    /** Counts a connection until {@link #release}. Returns false if the sockets are being closed. */
+    boolean retain() {
+        return users.getAndUpdate(count -> count == 0 ? 0 : count + 1) > 0;
+    }
+
+    void release() {
+        if (users.decrementAndGet() == 0) {
+            relay.close();
+            tls.clear();
+            Objects.requireNonNull(closeSockets).run();
+        }
+    }
+
+    private void relayed(InetAddress local, InetSocketAddress client, ByteBuf datagram) {
+        int at = QuicSocket.ownIdOffset(datagram);
+        if (at >= 0) {
+            pass(
+                    local,
+                    ConnectionIds.index(datagram, at),
+                    client,
+                    datagram,
+                    resources.get(0).loop());
+        }
+    }
+
+    /** Gives a copy of a datagram to the socket that has its connection. */
+    void pass(InetAddress local, int index, InetSocketAddress client, ByteBuf datagram, Loop from) {
+        List<DatagramSockets.Socket> own = Objects.requireNonNull(sockets).at(local);
+        if (index >= own.size()) {
+            listener.counters().dropped(from.index(), DropReason.NO_CONNECTION);
+        } else if (passing.get() >= MAX_PASSING) {
+            listener.counters().dropped(from.index(), DropReason.CONGESTED);
+        } else {
+            DatagramSockets.Socket to = own.get(index);
+            byte[] copy = ByteBufUtil.getBytes(datagram);
+            passing.incrementAndGet();
+            to.loop().executor().execute(() -> {
+                passing.decrementAndGet();
+                QuicSocket handler = to.channel().pipeline().get(QuicSocket.class);
+                if (handler != null && to.channel().isActive()) {
+                    handler.passed(client, copy);
+                }
+            });
+        }
+    }
+
+    // ---- The end
+
+    @Override
+    public DatagramState handOver() {
+        String inboxes = String.join(" ", relay.open(tag));
+        return new DatagramState(FORMAT + " " + Base64.getEncoder().encodeToString(key) + " " + inboxes, List.of());
+    }
+
+    /** The key comes along, so that a token holds even if the process that made it has gone. */
+    @Override
+    public void takeOver(DatagramState before) {
+        before.discard();
+        List<String> words = List.of(before.description().trim().split(" ", -1));
+        if (words.size() < 2 || !words.get(0).equals(FORMAT)) {
+            return;
+        }
+        try {
+            key = Arrays.copyOf(Base64.getDecoder().decode(words.get(1)), ConnectionIds.KEY_BYTES);
+            words.stream().skip(2).limit(HandoverRelay.MAX_PREDECESSORS).forEach(relay::relayTo);
+        } catch (IllegalArgumentException e) {
+            log.warn("HTTP/3 connections end with the replacement: {}", e.getMessage());
+        }
+    }
+
+    /** The sockets stay open until the last connection has ended. */
+    @Override
+    public void close(Runnable closing) {
+        listener.http3(false);
+        closeSockets = closing;
+        release();
+    }
+}

@@ -1,0 +1,303 @@
+package io.scrimplb.proxy.h3;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandler;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.epoll.EpollDatagramChannelConfig;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicChannelOption;
+import io.netty.handler.codec.quic.QuicServerCodecBuilder;
+import io.scrimplb.proxy.h2.H2Limits;
+import io.scrimplb.proxy.h2.H2Resources;
+import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.DatagramSockets;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.ProxyHeader;
+import io.scrimplb.proxy.transport.TightAllocator;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands between one UDP socket and Netty's QUIC codec, which it adds when the first client comes. Decides which datagrams the codec gets,
+ * and which clients may begin a connection. Runs on the socket's event loop.
+ */
+final class QuicSocket extends ChannelInboundHandlerAdapter {
+    /** The largest datagram that clients may send. */
+    static final int MAX_DATAGRAM_BYTES = 1_500;
+
+    /** Handshakes at a time with addresses that may be forged. Further clients have to prove theirs, which takes a round trip. */
+    static final int MAX_UNPROVED = 16;
+
+    /** The same in one second, for those that fail at once. */
+    static final int MAX_UNPROVED_PER_SECOND = 50;
+
+    /** No connection begins above this part of the memory budget. Browsers then use TCP, which needs a tenth of the memory. */
+    static final double MAX_UTILIZATION = 0.5;
+
+    /** Fits the smallest MTU of IPv6, so it is never fragmented (RFC 9000, 14). */
+    private static final int SENT_DATAGRAM_BYTES = 1_232;
+
+    /** A client is given up after this silence, also during a request. It may ask for less. */
+    private static final long SILENCE_SECONDS = 90;
+
+    private static final int UNIDIRECTIONAL_STREAMS = 8;
+    private static final int UNIDIRECTIONAL_WINDOW_BYTES = 8 * 1024;
+
+    // From RFC 9000, 7.2, 14.1 and 17.
+    private static final int MIN_INITIAL_BYTES = 1_200;
+    private static final int MIN_PACKET_BYTES = 21;
+    private static final int MIN_FIRST_ID_BYTES = 8;
+    private static final int MAX_ID_BYTES = 20;
+    private static final int LONG_HEADER = 0x80;
+    private static final int TYPE_BITS = 0x30;
+    private static final int ID_LENGTH_OFFSET = 5;
+
+    private final Http3Port port;
+    private final H2Resources resources;
+    private final Loop loop;
+    private final DatagramSockets.Socket socket;
+    private final DatagramOutput output;
+
+    /**
+     * The senders of handshakes without a token, by the ID that they chose. Netty answers to whoever has sent a connection's last datagram.
+     * An attacker could begin with a forged address and go on with its own, and the connection would pass {@code allow}.
+     */
+    private final Map<ByteBuffer, InetAddress> unproved = new HashMap<>();
+
+    private @Nullable ChannelHandlerContext context;
+    private @Nullable ConnectionIds ids;
+    private long secondNanos;
+    private int unprovedThisSecond;
+
+    // About the datagram that the codec reads at the moment.
+    private @Nullable DatagramPacket reading;
+    private boolean withoutToken;
+
+    QuicSocket(Http3Port port, H2Resources resources, DatagramSockets.Socket socket) {
+        this.port = port;
+        this.resources = resources;
+        this.loop = resources.loop();
+        this.socket = socket;
+        this.output = new DatagramOutput(() -> drop(DropReason.CONGESTED));
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext ctx) {
+        context = ctx;
+        secondNanos = loop.tick();
+        loop.share(ctx.channel());
+        if (ctx.channel().config() instanceof EpollDatagramChannelConfig epoll) {
+            // Several datagrams with one system call.
+            epoll.setMaxDatagramPayloadSize(MAX_DATAGRAM_BYTES);
+        }
+    }
+
+    /** Index of the destination ID, if it is as long as those of this proxy; else negative. */
+    static int ownIdOffset(ByteBuf datagram) {
+        int start = datagram.readerIndex();
+        if (datagram.readableBytes() <= ID_LENGTH_OFFSET + ConnectionIds.LENGTH) {
+            return -1;
+        }
+        if ((datagram.getByte(start) & LONG_HEADER) == 0) {
+            return start + 1;
+        }
+        return datagram.getByte(start + ID_LENGTH_OFFSET) == ConnectionIds.LENGTH ? start + ID_LENGTH_OFFSET + 1 : -1;
+    }
+
+    /** The destination ID; null if the header is invalid. Shares the memory of the datagram. */
+    private static @Nullable ByteBuffer destination(ByteBuf datagram) {
+        int start = datagram.readerIndex();
+        if (datagram.readableBytes() < MIN_PACKET_BYTES) {
+            return null;
+        }
+        if ((datagram.getByte(start) & LONG_HEADER) == 0) {
+            return datagram.nioBuffer(start + 1, ConnectionIds.LENGTH);
+        }
+        int length = datagram.getUnsignedByte(start + ID_LENGTH_OFFSET);
+        boolean valid = length >= MIN_FIRST_ID_BYTES
+                && length <= MAX_ID_BYTES
+                && ID_LENGTH_OFFSET + length < datagram.readableBytes();
+        return valid ? datagram.nioBuffer(start + ID_LENGTH_OFFSET + 1, length) : null;
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext ctx, Object message) {
+        loop.tick();
+        DatagramPacket packet = (DatagramPacket) message;
+        try {
+            ByteBuf datagram = packet.content();
+            InetAddress local = socket.channel().localAddress().getAddress();
+            int at = ownIdOffset(datagram);
+            boolean own = at >= 0 && ConnectionIds.tag(datagram, at) == port.tag();
+            if (own && ConnectionIds.index(datagram, at) != socket.index()) {
+                port.pass(local, ConnectionIds.index(datagram, at), packet.sender(), datagram, loop);
+            } else if (own
+                    || at < 0
+                    || !port.relay().forward(ConnectionIds.tag(datagram, at), local, packet.sender(), datagram)) {
+                read(ctx, packet, own);
+            }
+        } finally {
+            packet.release();
+        }
+        loop.memory().enforce();
+    }
+
+    /** Reads a datagram that has arrived at another socket, or in another process. */
+    void passed(InetSocketAddress client, byte[] datagram) {
+        loop.tick();
+        ChannelHandlerContext ctx = Objects.requireNonNull(context);
+        ByteBuf copy = ctx.alloc().directBuffer(datagram.length).writeBytes(datagram);
+        try {
+            read(ctx, new DatagramPacket(copy, socket.channel().localAddress(), client), true);
+            ctx.fireChannelReadComplete();
+        } finally {
+            copy.release();
+        }
+        loop.memory().enforce();
+    }
+
+    /** @param own whether this socket has issued the destination ID, as far as its first bytes tell */
+    private void read(ChannelHandlerContext ctx, DatagramPacket packet, boolean own) {
+        ByteBuf datagram = packet.content();
+        int size = datagram.readableBytes();
+        boolean initial =
+                size > 0 && (datagram.getByte(datagram.readerIndex()) & (LONG_HEADER | TYPE_BITS)) == LONG_HEADER;
+        DropReason refusal = own && !initial && unproved.isEmpty() ? null : refusal(packet, own, initial);
+        if (refusal != null) {
+            drop(refusal);
+            return;
+        }
+        if (ids == null) {
+            ids = new ConnectionIds(port.tag(), socket.index(), port.key(), this::wantsToken);
+            ctx.pipeline().addLast(output, codec(ids));
+        }
+        ids.reading(packet.sender().getAddress());
+        loop.memory().passedToLibrary(size);
+        long written = output.written();
+        reading = packet;
+        withoutToken = false;
+        try {
+            ctx.fireChannelRead(packet.retain());
+        } finally {
+            reading = null;
+        }
+        // Netty does not say what it drops, but a connection moves the reader index.
+        if (datagram.readableBytes() == size && output.written() == written) {
+            drop(initial ? DropReason.MALFORMED : DropReason.NO_CONNECTION);
+        }
+    }
+
+    private @Nullable DropReason refusal(DatagramPacket packet, boolean own, boolean initial) {
+        ByteBuffer id = destination(packet.content());
+        if (id == null
+                || packet.sender().getPort() == 0
+                || (initial && packet.content().readableBytes() < MIN_INITIAL_BYTES)) {
+            return DropReason.MALFORMED;
+        }
+        InetAddress sender = packet.sender().getAddress();
+        InetAddress began = unproved.get(id);
+        if (began != null) {
+            return began.equals(sender) ? null : DropReason.REFUSED;
+        }
+        if (!initial) {
+            return own || ids != null ? null : DropReason.NO_CONNECTION;
+        }
+        if (resources.exchanges().context().bans().contains(sender)) {
+            return DropReason.REFUSED;
+        }
+        // With an ID of this socket it goes on with a handshake, or brings its token. H3ClientConnection checks again.
+        return own || (!port.drains() && hasRoom() && port.tls().first() != null) ? null : DropReason.LIMIT;
+    }
+
+    private boolean hasRoom() {
+        return loop.memory().budget().utilization() < MAX_UTILIZATION;
+    }
+
+    /** Asked for each first datagram without a token. */
+    private boolean wantsToken() {
+        if (loop.now() - secondNanos >= TimeUnit.SECONDS.toNanos(1)) {
+            secondNanos = loop.now();
+            unprovedThisSecond = 0;
+        }
+        withoutToken = unproved.size() < MAX_UNPROVED && unprovedThisSecond < MAX_UNPROVED_PER_SECOND;
+        unprovedThisSecond += withoutToken ? 1 : 0;
+        return !withoutToken;
+    }
+
+    private void drop(DropReason reason) {
+        port.listener().counters().dropped(loop.index(), reason);
+    }
+
+    private ChannelHandler codec(ConnectionIds own) {
+        return new QuicServerCodecBuilder()
+                .sslEngineProvider(
+                        connection -> Objects.requireNonNull(port.tls().first()).newEngine(connection.alloc()))
+                .localConnectionIdLength(ConnectionIds.LENGTH)
+                .connectionIdAddressGenerator(own)
+                .tokenHandler(own)
+                .maxIdleTimeout(SILENCE_SECONDS, TimeUnit.SECONDS)
+                .maxRecvUdpPayloadSize(MAX_DATAGRAM_BYTES)
+                .maxSendUdpPayloadSize(SENT_DATAGRAM_BYTES)
+                .initialMaxData(H2Limits.CONNECTION_WINDOW_BYTES)
+                .initialMaxStreamsBidirectional(H2Limits.MAX_STREAMS)
+                .initialMaxStreamDataBidirectionalRemote(H2Limits.STREAM_WINDOW_BYTES)
+                .initialMaxStreamsUnidirectional(UNIDIRECTIONAL_STREAMS)
+                .initialMaxStreamDataUnidirectional(UNIDIRECTIONAL_WINDOW_BYTES)
+                .activeMigration(true)
+                .activeConnectionIdLimit(H3ClientConnection.MAX_PATHS)
+                .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
+                .option(QuicChannelOption.SEGMENTED_DATAGRAM_PACKET_ALLOCATOR, output)
+                .streamOption(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
+                .streamOption(ChannelOption.RECVBUF_ALLOCATOR, H3ClientStream.READS)
+                .streamHandler(H3ClientConnection.LAST)
+                .handler(new ChannelInitializer<QuicChannel>() {
+                    @Override
+                    protected void initChannel(QuicChannel connection) {
+                        begin(connection);
+                    }
+                })
+                .build();
+    }
+
+    /** Netty registers a connection while it reads the first datagram. */
+    private void begin(QuicChannel connection) {
+        DatagramPacket first = Objects.requireNonNull(reading);
+        Runnable proved = () -> {};
+        if (withoutToken) {
+            ByteBuffer shared = Objects.requireNonNull(destination(first.content()));
+            ByteBuffer id = ByteBuffer.allocate(shared.remaining()).put(shared).flip();
+            unproved.put(id, first.sender().getAddress());
+            proved = () -> unproved.remove(id);
+        }
+        ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
+        if (hasRoom() && port.admission().enter(connection, loop) && port.retain()) {
+            connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, proved));
+        } else {
+            proved.run();
+            drop(DropReason.LIMIT);
+            connection.pipeline().addLast(H3ClientConnection.LAST);
+            var unused = connection.close();
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+        if (cause instanceof IOException) {
+            drop(DropReason.MALFORMED);
+        } else {
+            resources.exchanges().unexpectedFailure(cause);
+        }
+    }
+}

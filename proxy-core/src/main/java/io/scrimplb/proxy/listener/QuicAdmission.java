@@ -1,0 +1,45 @@
+package io.scrimplb.proxy.listener;
+
+import io.netty.channel.Channel;
+import io.scrimplb.proxy.h3.Http3Port;
+import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.DatagramService;
+import io.scrimplb.proxy.transport.Loop;
+import java.net.InetAddress;
+import java.util.List;
+
+/** Holds QUIC connections to the same limits as {@link ConnectionInitializer} those of TCP. */
+record QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle listener)
+        implements Http3Port.Admission {
+    /** Creates the service of a listener's UDP port. Here, so that no class of HTTP/3 is loaded before. */
+    static DatagramService port(
+            List<LoopResources> resources, ClientLimit clients, ProxyContext context, ListenerHandle listener) {
+        return new Http3Port(
+                resources.stream().map(LoopResources::h2).toList(),
+                context,
+                listener,
+                new QuicAdmission(clients, context, listener));
+    }
+
+    @Override
+    public boolean enter(Channel connection, Loop loop) {
+        boolean entered = clients.enter(connection, context.snapshot().limits().connections(), loop, listener);
+        return entered || refuse(ErrorCause.CONNECTION_LIMIT, loop);
+    }
+
+    @Override
+    public boolean admit(Channel connection, InetAddress client, Loop loop) {
+        Snapshot snapshot = context.snapshot();
+        return snapshot.trusted(listener).contains(client)
+                || clients.admit(connection, client, snapshot.limits().connectionsPerClient())
+                || refuse(ErrorCause.CLIENT_CONNECTIONS, loop);
+    }
+
+    private boolean refuse(ErrorCause cause, Loop loop) {
+        context.unattributed().error(loop.index(), cause);
+        return false;
+    }
+}

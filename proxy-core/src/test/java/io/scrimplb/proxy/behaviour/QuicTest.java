@@ -1,0 +1,498 @@
+package io.scrimplb.proxy.behaviour;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelFuture;
+import io.netty.handler.codec.http3.Http3ErrorCode;
+import io.netty.handler.codec.quic.DefaultQuicStreamFrame;
+import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicStreamResetException;
+import io.netty.handler.codec.quic.QuicStreamType;
+import io.scrimplb.proxy.ProxyOptions.Transport;
+import io.scrimplb.proxy.h2.H2Limits;
+import io.scrimplb.proxy.h3.Http3Port;
+import io.scrimplb.proxy.partners.BodyBytes;
+import io.scrimplb.proxy.partners.DatagramPath;
+import io.scrimplb.proxy.partners.EndpointExchange;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.QuicPeer;
+import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.spec.PassthroughSpec;
+import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.TlsSpec;
+import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.proxy.transport.MemoryBudget;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** What only HTTP/3 has: addresses that move or are forged, lost packets, cancelled streams. */
+@Timeout(90)
+final class QuicTest {
+    private static final String SECURE = "secure";
+    private static final String HOST = "app.example";
+    private static final int LARGE = 3_000_000;
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+    private static final CertificateSpec FIRST = TestAuthority.SHARED.ec("first.example");
+    private static final CertificateSpec OF_HOST = TestAuthority.SHARED.ec(HOST);
+
+    @RegisterExtension
+    final ProxyFixture proxy = new ProxyFixture().loops(2);
+
+    private final CompletableFuture<Void> release = new CompletableFuture<>();
+    private HttpEndpoint app;
+
+    @BeforeEach
+    void serve() {
+        Assumptions.assumeTrue(Http3Port.missing() == null, Http3Port.missing());
+        app = proxy.with(HttpEndpoint.start(this::answer));
+    }
+
+    @AfterEach
+    void letGo() {
+        release.complete(null);
+    }
+
+    private void answer(EndpointExchange exchange) throws IOException {
+        switch (exchange.target()) {
+            case "/large" -> {
+                exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: " + LARGE + "\r\n\r\n");
+                BodyBytes.write(exchange.out(), 1, LARGE);
+            }
+            case "/digest" -> exchange.send(200, BodyBytes.digest(exchange.body()));
+            case "/cut" -> {
+                exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nhalf\r\n");
+                exchange.closeAfterwards();
+            }
+            case "/wait" -> {
+                release.join();
+                exchange.send(200, BodyBytes.digest(exchange.body()));
+            }
+            default ->
+                exchange.send(
+                        200,
+                        exchange.head().value("X-Forwarded-For") + " "
+                                + exchange.body().framing(),
+                        "Alt-Svc: h3=\":1\"");
+        }
+    }
+
+    private SpecBuilder spec(boolean http3, CertificateSpec... certificates) {
+        return SpecBuilder.bare()
+                .https(SECURE, SpecBuilder.anyPort())
+                .upstream("app", app.address())
+                .route(SECURE, HOST, "/", "app")
+                .tls(new TlsSpec(
+                        List.of(certificates),
+                        List.of(new PassthroughSpec(SECURE, "own.example", "app")),
+                        List.of(),
+                        true,
+                        http3));
+    }
+
+    private SpecBuilder spec() {
+        return spec(true, FIRST, OF_HOST);
+    }
+
+    private QuicPeer client() throws Exception {
+        return client(proxy.address(SECURE));
+    }
+
+    private QuicPeer client(InetSocketAddress at, String... groups) throws Exception {
+        return proxy.with(new QuicPeer(at, HOST, groups));
+    }
+
+    private DatagramPath path() throws IOException {
+        return proxy.with(new DatagramPath(proxy.address(SECURE)));
+    }
+
+    private ListenerCounters counters() {
+        return proxy.server().traffic().listeners().iterator().next();
+    }
+
+    private void awaitActive(int exchanges) {
+        await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == exchanges);
+    }
+
+    /** The head of the response to a request by TCP. */
+    private String byTcp(String authority) throws IOException {
+        InetSocketAddress at = proxy.address(SECURE);
+        try (Socket socket =
+                TestAuthority.SHARED.client().getSocketFactory().createSocket(at.getAddress(), at.getPort())) {
+            socket.getOutputStream()
+                    .write(("GET / HTTP/1.1\r\nHost: " + authority + "\r\nConnection: close\r\n\r\n")
+                            .getBytes(StandardCharsets.US_ASCII));
+            return new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(
+            value = Transport.class,
+            names = {"EPOLL", "IO_URING", "NIO"})
+    void bodiesPassInBothDirections(Transport transport) throws Exception {
+        proxy.on(transport).start(spec());
+        QuicPeer client = client();
+
+        QuicPeer.Call upload = client.open("POST", HOST, "/digest");
+        upload.send(BodyBytes.of(2, LARGE));
+
+        assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(2, LARGE));
+        assertThat(BodyBytes.digest(client.get(HOST, "/large").body())).isEqualTo(BodyBytes.digest(1, LARGE));
+        assertThat(client.get(HOST, "/").text()).isEqualTo("127.0.0.1 NONE");
+    }
+
+    @Test
+    void altSvcNamesTheClientsPortWhileTheUdpPortIsBound() throws Exception {
+        proxy.start(spec());
+        assertThat(byTcp(HOST)).contains("Alt-Svc: h3=\":443\"\r\n").doesNotContain("h3=\":1\"");
+        assertThat(byTcp(HOST + ":8443")).contains("Alt-Svc: h3=\":8443\"\r\n");
+
+        proxy.swap(spec(false, FIRST));
+        assertThat(byTcp(HOST)).doesNotContain(":443");
+
+        try (DatagramSocket other = new DatagramSocket(proxy.address(SECURE))) {
+            assertThat(proxy.server().apply(spec().build()))
+                    .singleElement()
+                    .matches(SpecProblem::bindFailure)
+                    .asString()
+                    .contains("UDP port", "taken");
+            assertThat(byTcp(HOST)).startsWith("HTTP/1.1 200").doesNotContain(":443");
+        }
+        proxy.swap(spec());
+        assertThat(byTcp(HOST)).contains(":443");
+    }
+
+    @Test
+    void theHostChoosesTheCertificateAlsoAfterItsRenewal() throws Exception {
+        proxy.start(spec());
+        QuicPeer before = client(proxy.address(SECURE), "X25519MLKEM768");
+        assertThat(before.connection().sslEngine().getSession().getPeerCertificates()[0])
+                .isEqualTo(OF_HOST.chain().get(0));
+
+        CertificateSpec renewed = TestAuthority.SHARED.rsa(HOST);
+        proxy.swap(spec(true, FIRST, renewed));
+
+        assertThat(client().connection().sslEngine().getSession().getPeerCertificates()[0])
+                .isEqualTo(renewed.chain().get(0));
+        assertThat(before.get(HOST, "/").status()).isEqualTo(200);
+    }
+
+    @Test
+    void aHostThatIsPassedThroughIsLeftToTcp() throws Exception {
+        proxy.start(spec());
+
+        assertThat(proxy.with(new QuicPeer(proxy.address(SECURE), "own.example"))
+                        .connects())
+                .isFalse();
+        assertThat(client().get("own.example", "/").status()).isEqualTo(421);
+    }
+
+    @Test
+    void aResponseThatIsCutDoesNotLookComplete() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        QuicPeer client = client(path.address());
+        client.connection();
+        Random random = new Random(1);
+        path.loseAnswers(() -> random.nextInt(4) == 0);
+
+        for (int i = 0; i < 20; i++) {
+            assertThatThrownBy(client.get(HOST, "/cut")::body).hasCauseInstanceOf(QuicStreamResetException.class);
+        }
+    }
+
+    @Test
+    void aCancelledRequestLeavesItsApplication() throws Exception {
+        proxy.start(spec());
+        QuicPeer.Call call = client().get(HOST, "/wait");
+        awaitActive(1);
+
+        call.cancel();
+
+        awaitActive(0);
+    }
+
+    @Test
+    void streamsThatEndEarlyMakeRoomForFurtherOnes() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+
+        for (int i = 0; i < 2 * H2Limits.MAX_STREAMS; i++) {
+            QuicPeer.Call refused = client.awaitCredit().open("POST", "unknown.example", "/");
+            assertThat(refused.status()).isEqualTo(404);
+            refused.stream().shutdownOutput(Http3ErrorCode.H3_REQUEST_CANCELLED.code());
+            QuicPeer.Call download = client.awaitCredit().get(HOST, "/large");
+            download.head();
+            download.cancel();
+        }
+
+        assertThat(client.awaitCredit().get(HOST, "/").status()).isEqualTo(200);
+    }
+
+    @Test
+    void aClientThatCancelsEveryRequestAtOnceLosesItsConnection() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+
+        assertThatThrownBy(() -> {
+                    for (int i = 0; i < 20_000; i++) {
+                        client.awaitCredit().get(HOST, "/wait").cancel();
+                        assertThat(proxy.server().activeExchanges()).isLessThanOrEqualTo(H2Limits.MAX_STREAMS + 2);
+                    }
+                })
+                .isInstanceOf(ExecutionException.class);
+
+        awaitActive(0);
+    }
+
+    @Test
+    void aClientThatOpensUnidirectionalStreamsWithoutEndLosesItsConnection() throws Exception {
+        proxy.start(spec());
+        QuicChannel connection = client().connection();
+
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
+            var opened =
+                    connection.createStream(QuicStreamType.UNIDIRECTIONAL, null).await();
+            if (opened.isSuccess()) {
+                opened.getNow()
+                        .writeAndFlush(new DefaultQuicStreamFrame(
+                                Unpooled.directBuffer().writeByte(0x21), true));
+            }
+            return !connection.isActive();
+        });
+    }
+
+    @Test
+    void headsPassTheSameChecks() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+
+        assertThat(client.get(HOST, "/", "x", "a".repeat(40_000)).status()).isEqualTo(431);
+        for (String[] field : new String[][] {
+            {"x", "a\r\nb: c"},
+            {"transfer-encoding", "chunked"},
+            {"content-length", "5"},
+            {"content-length", "x"},
+            {"X", "a"}
+        }) {
+            assertThatThrownBy(client.get(HOST, "/wait", field)::body)
+                    .hasCauseInstanceOf(QuicStreamResetException.class);
+        }
+        assertThatThrownBy(client.get(HOST, "/a b")::body).hasCauseInstanceOf(QuicStreamResetException.class);
+        assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+    }
+
+    @Test
+    void anUploadThatWaitsHoldsUpNoOtherRequestAndCountsAsMemory() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+        int size = 10 * LARGE;
+        QuicPeer.Call upload = client.open("POST", HOST, "/wait");
+        ChannelFuture sent = upload.send(BodyBytes.of(3, size));
+
+        await().atMost(PATIENCE)
+                .until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) > H2Limits.STREAM_WINDOW_BYTES);
+        assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+        assertThat(sent.isDone()).isFalse();
+
+        release.complete(null);
+        assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(3, size));
+        await().atMost(PATIENCE)
+                .until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) < H2Limits.STREAM_WINDOW_BYTES);
+    }
+
+    @Test
+    void aClientKeepsItsConnectionWhenItsPortChanges() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        QuicPeer client = client(path.address());
+        client.get(HOST, "/").body();
+
+        // The kernel gives most ports to another socket than the last one.
+        for (int i = 0; i < 20; i++) {
+            DatagramSocket moved = path.sender("127.0.0.1", true);
+            path.route(number -> moved);
+            System.err.println("MOVE " + i);
+            assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+        }
+        assertThat(client.goAways()).isEmpty();
+    }
+
+    @Test
+    void aClientThatMovesToAnotherAddressFinishesItsRequestsAndHasToConnectAgain() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        QuicPeer client = client(path.address());
+        QuicPeer.Call upload = client.open("POST", HOST, "/digest");
+        awaitActive(1);
+
+        DatagramSocket moved = path.sender("127.0.0.5", true);
+        path.route(number -> moved);
+        upload.send(BodyBytes.of(4, LARGE));
+
+        assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(4, LARGE));
+        await().atMost(PATIENCE).until(() -> !client.goAways().isEmpty());
+    }
+
+    @Test
+    void aHandshakeThatBeginsWithAForgedAddressCannotGoOnWithAnother() throws Exception {
+        proxy.loops(1).start(spec());
+        DatagramPath path = path();
+        DatagramSocket forged = path.sender("127.0.0.9", false);
+        DatagramSocket own = path.sender("127.0.0.1", true);
+        path.route(number -> number == 0 ? forged : own);
+
+        // This key share needs a second datagram.
+        client(path.address(), "X25519MLKEM768");
+
+        await().atMost(PATIENCE).until(() -> counters().dropped(DropReason.REFUSED) > 1);
+        assertThat(path.answers()).isEmpty();
+    }
+
+    @Test
+    void underAFloodOfFirstPacketsClientsProveTheirAddress() throws Exception {
+        proxy.loops(1).start(spec().clientHeader(Duration.ofMinutes(5)));
+        for (int i = 0; i < 24; i++) {
+            DatagramPath path = path();
+            DatagramSocket forged = path.sender("127.0.0.9", false);
+            CountDownLatch sent = new CountDownLatch(1);
+            path.route(number -> {
+                sent.countDown();
+                return number == 0 ? forged : null;
+            });
+            try (QuicPeer flooding = new QuicPeer(path.address(), HOST)) {
+                sent.await();
+            }
+        }
+        DatagramPath path = path();
+
+        assertThat(client(path.address()).get(HOST, "/").status()).isEqualTo(200);
+
+        assertThat(path.answers().get(0)[0] & 0xb0).as("a Retry packet").isEqualTo(0xb0);
+        assertThat(counters().connections()).isEqualTo(16 + 1);
+    }
+
+    @Test
+    void damagedDatagramsAreCountedAndGetNoAnswerThatIsLonger() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+        client.connection();
+        Random random = new Random(5);
+        try (DatagramSocket stranger = new DatagramSocket()) {
+            for (int i = 1; i <= 200; i++) {
+                byte[] bytes = new byte[i % 2 == 0 ? 1_200 : random.nextInt(1_200)];
+                random.nextBytes(bytes);
+                if (i % 4 == 0) {
+                    // A first packet of version 1 that cannot be decrypted.
+                    ByteBuffer.wrap(bytes)
+                            .put((byte) 0xc0)
+                            .putInt(1)
+                            .put((byte) 8)
+                            .putLong(i)
+                            .put((byte) 0)
+                            .put((byte) 0)
+                            .putShort((short) (0x4000 | 1_182));
+                } else if (bytes.length == 1_200) {
+                    bytes[0] = 0x40;
+                }
+                stranger.send(new DatagramPacket(bytes, bytes.length, proxy.address(SECURE)));
+                int expected = i;
+                await().pollDelay(Duration.ZERO)
+                        .pollInterval(Duration.ofMillis(2))
+                        .atMost(PATIENCE)
+                        .until(() -> counters().dropped(DropReason.MALFORMED)
+                                        + counters().dropped(DropReason.NO_CONNECTION)
+                                >= expected - expected / 4);
+            }
+        }
+
+        assertThat(counters().dropped(DropReason.MALFORMED)).isGreaterThan(50);
+        assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+        await().atMost(PATIENCE).until(() -> counters().connections() == 1);
+    }
+
+    @Test
+    void aStopWaitsUntilTheClientHasTheEndOfItsResponse() throws Exception {
+        proxy.start(spec());
+        DatagramPath path = path();
+        QuicPeer client = client(path.address());
+        QuicPeer.Call call = client.get(HOST, "/wait");
+        awaitActive(1);
+        CompletableFuture<Boolean> stopped = CompletableFuture.supplyAsync(() -> {
+            boolean drained = proxy.server().drain(PATIENCE, true);
+            proxy.server().close();
+            return drained;
+        });
+        await().atMost(PATIENCE).until(() -> client.goAways().size() == 2);
+        AtomicInteger lost = new AtomicInteger();
+        path.loseAnswers(() -> lost.incrementAndGet() <= 3);
+
+        release.complete(null);
+
+        assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
+        assertThat(stopped.get()).isTrue();
+        assertThat(client.goAways().get(1)).isEqualTo(4);
+    }
+
+    @Test
+    void anIdleConnectionAndAnIncompleteHeadEnd() throws Exception {
+        proxy.start(spec().clientIdle(Duration.ofSeconds(2)).clientHeader(Duration.ofSeconds(3)));
+        QuicPeer client = client();
+
+        assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
+
+        assertThat(client.connection().closeFuture().await(PATIENCE.toMillis())).isTrue();
+        assertThat(client.goAways()).isNotEmpty();
+    }
+
+    @Test
+    void aBanEndsConnectionsAndRefusesNewOnes() throws Exception {
+        proxy.start(spec());
+        QuicPeer client = client();
+        client.get(HOST, "/").body();
+
+        proxy.server().ban(InetAddress::isLoopbackAddress, 0);
+
+        assertThat(client.connection().closeFuture().await(PATIENCE.toMillis())).isTrue();
+        long refused = counters().dropped(DropReason.REFUSED);
+        client();
+        await().atMost(PATIENCE).until(() -> counters().dropped(DropReason.REFUSED) > refused);
+    }
+
+    @Test
+    void theLimitForOneClientHolds() throws Exception {
+        proxy.start(spec().limits(LimitSpec.defaults().withConnectionsPerClient(1)));
+        client().get(HOST, "/").body();
+
+        QuicPeer second = client();
+
+        assertThatThrownBy(() -> second.get(HOST, "/").body()).isInstanceOf(ExecutionException.class);
+    }
+}
