@@ -57,7 +57,10 @@ final class H3ClientConnection extends SweepableHandler {
     static final int MAX_UNIDIRECTIONAL_STREAMS = 16;
 
     /** Addresses and ports of a client that quiche keeps. It ignores packets from further ones. */
-    static final int MAX_PATHS = 8;
+    static final int MAX_PATHS = 16;
+
+    /** A client that has moved so often is asked to connect again. Its last requests can use the other paths. */
+    private static final int MAX_MOVES = MAX_PATHS / 2;
 
     /** quiche keeps the ID of each stream that has ended. */
     private static final int ENDED_STREAM_BYTES = 16;
@@ -95,6 +98,7 @@ final class H3ClientConnection extends SweepableHandler {
     private boolean established;
     private boolean closed;
     private int unidirectional;
+    private int moves;
 
     /** When the connection began, or its last stream ended, or GOAWAY was sent. */
     private long idleSinceNanos;
@@ -164,7 +168,7 @@ final class H3ClientConnection extends SweepableHandler {
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event instanceof QuicPathEvent.PeerMigrated moved
-                && !moved.remote().getAddress().equals(peer.inet())) {
+                && (++moves >= MAX_MOVES || !moved.remote().getAddress().equals(peer.inet()))) {
             goAway();
         }
     }

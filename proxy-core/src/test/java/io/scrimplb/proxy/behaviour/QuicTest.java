@@ -335,8 +335,15 @@ final class QuicTest {
         QuicPeer client = client(path.address());
         client.get(HOST, "/").body();
 
+        QuicPeer.Call lasting = client.open("POST", HOST, "/digest");
+        awaitActive(1);
+
         // The kernel gives most ports to another socket than the last one.
-        for (int i = 0; i < 20; i++) {
+        for (int i = 0; i < 12; i++) {
+            if (i == 6) {
+                assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+                assertThat(client.goAways()).isEmpty();
+            }
             DatagramSocket moved = path.sender("127.0.0.1", true);
             path.route(number -> moved);
             System.err.println("MOVE " + i);
