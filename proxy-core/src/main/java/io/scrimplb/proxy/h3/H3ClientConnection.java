@@ -52,7 +52,7 @@ import org.slf4j.LoggerFactory;
  * <p>The client keeps the address that it has proved in the handshake. If it moves to another one, it is asked to make a new connection for
  * further requests, so that {@code allow}, bans and limits judge them rightly.
  */
-final class H3ClientConnection extends SweepableHandler {
+final class H3ClientConnection extends SweepableHandler implements NativeMemoryGuard.Suspect {
     /** Unidirectional streams in the life of a connection. A client needs three, and Netty keeps each. */
     static final int MAX_UNIDIRECTIONAL_STREAMS = 16;
 
@@ -357,6 +357,12 @@ final class H3ClientConnection extends SweepableHandler {
             bytes += stream.heldBytes();
         }
         return bytes;
+    }
+
+    @Override
+    public long unexplainedBytes() {
+        updateProgress();
+        return progress.unexplainedBytes();
     }
 
     @Override

@@ -54,6 +54,7 @@ public final class Http3Port implements DatagramService {
     private final QuicContexts tls;
     private final HandoverRelay relay;
     private final int tag;
+    private final long memoryCeiling = NativeMemoryGuard.ceilingOfProcess();
     private final AtomicInteger passing = new AtomicInteger();
 
     /** Open connections, and one more until the port is closed. */
@@ -130,6 +131,10 @@ public final class Http3Port implements DatagramService {
 
     int tag() {
         return tag;
+    }
+
+    long memoryCeiling() {
+        return memoryCeiling;
     }
 
     byte[] key() {

@@ -13,6 +13,9 @@ final class QuicProgress {
     /** More than a packet needs beside the data of its stream: header, tag, the frame's header and an acknowledgement. */
     private static final int PACKET_OVERHEAD_BYTES = 96;
 
+    /** The least that a packet needs beside its frames: flags, connection ID, number and tag. */
+    private static final int PACKET_BYTES = 1 + ConnectionIds.LENGTH + 1 + 16;
+
     /** With four round trips, longer than QUIC waits before it repeats a packet that is not acknowledged (RFC 9002, 6.2.1). */
     private static final long PROBE_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
@@ -31,6 +34,7 @@ final class QuicProgress {
     private long sentNanos;
     private long roundTripNanos;
     private long readBytes;
+    private long allReadBytes;
     private long unreadBytes;
     private long unacknowledgedBytes;
 
@@ -42,6 +46,7 @@ final class QuicProgress {
     /** A stream has taken bytes from quiche. */
     void read(int bytes) {
         readBytes += bytes;
+        allReadBytes += bytes;
     }
 
     /** A stream has given bytes to quiche. */
@@ -85,6 +90,11 @@ final class QuicProgress {
     /** Bytes that have arrived and that no stream has read. They wait for the application, or for a part that the client withholds. */
     long unreadBytes() {
         return unreadBytes;
+    }
+
+    /** Bytes of all frames that have arrived, less those that streams have read. */
+    long unexplainedBytes() {
+        return bytesIn - packetsIn * PACKET_BYTES - allReadBytes;
     }
 
     long heldBytes() {

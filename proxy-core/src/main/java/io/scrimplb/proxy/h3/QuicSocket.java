@@ -23,7 +23,9 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -69,6 +71,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final Loop loop;
     private final DatagramSockets.Socket socket;
     private final DatagramOutput output;
+    private final NativeMemoryGuard guard;
 
     /**
      * The senders of handshakes without a token, by the ID that they chose. Netty answers to whoever has sent a connection's last datagram.
@@ -90,6 +93,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         this.resources = resources;
         this.loop = resources.loop();
         this.socket = socket;
+        this.guard = new NativeMemoryGuard(NativeMemoryGuard::residentBytes, port.memoryCeiling());
         this.output = new DatagramOutput(() -> drop(DropReason.CONGESTED));
     }
 
@@ -196,7 +200,19 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         // Netty does not say what it drops, but a connection moves the reader index.
         if (datagram.readableBytes() == size && output.written() == written) {
             drop(initial ? DropReason.MALFORMED : DropReason.NO_CONNECTION);
+        } else {
+            guard.received(size, this::connections);
         }
+    }
+
+    private List<NativeMemoryGuard.Suspect> connections() {
+        List<NativeMemoryGuard.Suspect> all = new ArrayList<>();
+        loop.forEachSweepable(one -> {
+            if (one instanceof H3ClientConnection connection) {
+                all.add(connection);
+            }
+        });
+        return all;
     }
 
     private @Nullable DropReason refusal(DatagramPacket packet, boolean own, boolean initial) {

@@ -346,10 +346,13 @@ final class QuicTest {
             }
             DatagramSocket moved = path.sender("127.0.0.1", true);
             path.route(number -> moved);
-            System.err.println("MOVE " + i);
-            assertThat(client.get(HOST, "/").status()).isEqualTo(200);
+            long before = counters().bytesIn();
+            lasting.send(new byte[1]);
+            await().atMost(PATIENCE).until(() -> counters().bytesIn() > before);
         }
-        assertThat(client.goAways()).isEmpty();
+
+        assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12]));
+        assertThat(client.goAways()).as("before quiche runs out of paths").isNotEmpty();
     }
 
     @Test
