@@ -51,8 +51,9 @@ ENV STATE_DIRECTORY=/data
 # The credential of the member, and the certificates and the shared configuration of a load balancer. Each needs its own.
 VOLUME ["/data"]
 WORKDIR /config
-# What clients connect to. Not the cluster's port, 9999, because 'docker run -P' publishes everything that stands here.
-EXPOSE 80 443 8080 8443
+# What clients connect to; UDP is for HTTP/3.
+# Not the cluster's port, 9999, because 'docker run -P' publishes everything that stands here.
+EXPOSE 80 443 443/udp 8080 8443 8443/udp
 # TERM drains; give it the time ('timeouts.drain', 30 s) with --stop-timeout or stop_grace_period.
 STOPSIGNAL SIGTERM
 # The start period outlasts the wait for a missed cluster. The first success ends it.

@@ -33,6 +33,7 @@ services:
     ports:
       # PUBLISH=80 opens port 80 of every address of the host.
       - "${PUBLISH:-127.0.0.1:8080}:8080"
+      # With certificates, add "8443:8443". For HTTP/3, also add "8443:8443/udp".
 
   backend:
     <<: *member

@@ -62,7 +62,7 @@ class Plan:
         return [peer for peer in self.peers if scenario.protocol in peer.protocols]
 
     def encrypted(self) -> bool:
-        return any(scenario.protocol == "https" for scenario in self.scenarios)
+        return any(scenario.encrypted() for scenario in self.scenarios)
 
     def too_costly(self, scenario: Scenario, runs: list[dict]) -> bool:
         """Whether one of our jars has yet to reach `until_ratio`."""
@@ -94,7 +94,7 @@ class Running:
 
     def port(self, scenario: Scenario) -> int:
         site = self.site
-        return {"https": site.https_port, "tcp": site.tcp_port}.get(scenario.protocol, site.http_port)
+        return {"https": site.https_port, "h3": site.https_port, "tcp": site.tcp_port}.get(scenario.protocol, site.http_port)
 
 
 class Bench:
@@ -127,6 +127,7 @@ class Bench:
             self.load.prepare_fixed_rate()
         ports = machine.Ports()
         endpoints = (ports.free(), ports.free())
+        self.load.forwarded = lambda: origin.requests(endpoints[0])
         (directory / "origin").mkdir()
         self.origin = origin.start(directory / "origin", endpoints, cpus.load)
         self._stack.callback(self.origin.stop)
@@ -138,6 +139,7 @@ class Bench:
             files = origin.write_files(home) if any(one.protocol == "files" for one in self.plan.scenarios) else None
             gzip = any(one.protocol == "gzip" for one in self.plan.scenarios)
             site = Site(home, ports.free(), ports.free(), ports.free(), shown, addresses, files=files, gzip=gzip)
+            site = replace(site, http3=any(one.protocol == "h3" for one in self.plan.scenarios))
             self.peers.append(self._start_peer(peer, site))
 
     def _start_peer(self, peer: Peer, site: Site) -> Running:
@@ -159,7 +161,7 @@ class Bench:
     def _measure(self, scenario: Scenario, first: bool, say) -> None:
         running = self.of(scenario)
         for each in running:
-            body, encrypted = origin.BODIES[scenario.path], scenario.protocol == "https"
+            body, encrypted = origin.BODIES[scenario.path], scenario.encrypted()
             exchange.check(each.peer.name, each.port(scenario), scenario.path, body, encrypted)
             self.warm_up(scenario, each, first)
         for round_ in rounds(self.plan.rounds, lambda: self.plan.too_costly(scenario, self.runs)):
@@ -335,6 +337,8 @@ def refuse_missing(plan: Plan) -> None:
         tools.path_of("openssl")
     if any(scenario.streams for scenario in plan.scenarios):
         tools.path_of("h2load")
+    if any(scenario.protocol == "h3" for scenario in plan.scenarios):
+        tools.path_of("gtlsclient")
     for peer in plan.peers:
         if peer.name in tools.PACKAGES:
             tools.path_of(peer.name)

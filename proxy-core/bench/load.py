@@ -1,7 +1,10 @@
-"""The load generators: wrk for HTTP/1.1 and h2load for HTTP/2, as fast as it goes, and our own with a fixed rate."""
+"""The load generators: wrk for HTTP/1.1, h2load for HTTP/2 and gtlsclient for HTTP/3, as fast as it goes, and our own
+with a fixed rate."""
 
 import json
 import re
+import shlex
+import time
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -13,6 +16,8 @@ from scenarios import HOST, Scenario
 
 _HERE = Path(__file__).parent
 _GRACE_SECONDS = 60
+# Requests of one HTTP/3 connection: so many that its handshake does not count.
+_HTTP3_REQUESTS = 2000
 
 
 @dataclass(frozen=True)
@@ -35,6 +40,7 @@ class Load:
         self._directory = directory
         self._wrk = tools.path_of("wrk")
         self._open_loop: Path | None = None
+        self.forwarded: Callable[[], int] = lambda: 0  # requests that the origin has got
 
     def prepare_fixed_rate(self) -> None:
         """Compiles the generator with a fixed rate."""
@@ -54,6 +60,8 @@ class Load:
         :param midway: what is called once under load
         :return: the figures, and the session of the generator
         """
+        if scenario.protocol == "h3":
+            return self._saturate_by_http3(scenario, port, seconds, midway)
         if scenario.streams:
             return self._saturate_by_http2(scenario, port, seconds, midway)
         command = [self._wrk, "--threads", "1", "--connections", str(scenario.connections)]
@@ -86,6 +94,21 @@ class Load:
         if not log.exists():
             raise Failure(f"h2load gave no figures: {output.strip()[-300:]}")
         return h2load_figures(log.read_text(), output, seconds), session
+
+    def _saturate_by_http3(
+        self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None
+    ) -> tuple[Figures, int]:
+        """gtlsclient tells no figures, so there is no latency. What did not reach the origin counts as an error."""
+        command = [tools.path_of("gtlsclient"), "--quiet", "--exit-on-all-streams-close", "--timeout=5s"]
+        command += [f"--nstreams={_HTTP3_REQUESTS}", f"--sni={HOST}", "127.0.0.1", str(port)]
+        command += [f"https://{HOST}:{port}{scenario.path}"]
+        client = f"while kill -0 $timer 2>/dev/null; do {shlex.join(command)}; echo CLOSED; done & "
+        script = f"sleep {seconds} & timer=$!; {client * scenario.connections} wait"
+        before, start = self.forwarded() + 1, time.monotonic()
+        output, session = process.run(["sh", "-c", script], self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
+        elapsed, forwarded = time.monotonic() - start, self.forwarded() - before
+        lost = max(0, output.count("CLOSED") * _HTTP3_REQUESTS - forwarded)
+        return Figures(forwarded, elapsed, 0, lost, 0, 0, 0), session
 
     def fixed_rate(
         self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None, rate: float, seed: int

@@ -5,7 +5,7 @@ import random
 from pathlib import Path
 
 import tools
-from exchange import await_answer
+from exchange import await_answer, get
 from process import Process
 
 SMALL = b"s" * 128
@@ -61,6 +61,7 @@ def start(directory: Path, ports: tuple[int, int], cpu: int) -> Process:
     root {directory};
     location /gzip/ {{ default_type text/html; }}
     location = /small {{ return 200 "{SMALL.decode()}"; }}
+    location = /status {{ stub_status; }}
     location = /10k {{ set $part "{TEN_K[:2560].decode()}"; return 200 "$part$part$part$part"; }}
   }}"""
         for port in ports
@@ -84,3 +85,8 @@ http {{
         origin.stop()
         raise
     return origin
+
+
+def requests(port: int) -> int:
+    """How many requests both endpoints have got, with this one."""
+    return int(get(port, "/status")[1].splitlines()[2].split()[2])

@@ -34,6 +34,7 @@ class Site:
     admin_port: int = 0  # of Scrimp LB; 0 for any
     files: Path | None = None  # served below /files, when a scenario asks for it
     gzip: bool = False  # whether a scenario asks for compressed responses below /gzip
+    http3: bool = False  # whether a scenario asks for HTTP/3; Caddy always has it
 
 
 class Nginx:
@@ -151,7 +152,7 @@ listen raw
 
 class Caddy:
     name = "caddy"
-    protocols = ("http", "https")
+    protocols = ("http", "https", "h3")
     warmup_seconds = 5
 
     def version(self) -> list[str]:
@@ -212,7 +213,7 @@ JAVA_OPTIONS = (
 
 
 class Scrimp:
-    protocols = ("http", "https", "tcp", "files", "gzip")
+    protocols = ("http", "https", "tcp", "files", "gzip", "h3")
 
     def __init__(
         self, name: str, jar: Path, java: str, options: str, warmup_seconds: int, archives: str | None = None
@@ -247,6 +248,8 @@ class Scrimp:
                 "plain-ports": [site.http_port],
                 "https-redirect-port": "off",
             }
+        if site.http3:
+            encryption["http3"] = True
         if site.gzip:
             backends.append({**web, "name": "compressed", "paths": ["/gzip"], "compress": True})
         files = [{**web, "name": "files", "paths": ["/files"], "files": str(site.files)}] if site.files else []

@@ -95,7 +95,7 @@ def _row(summary: Summary, scenario: Scenario, peer: str, half: bool) -> list[st
         if at_half and not summary.kept_up(scenario, peer):
             return "more than it can do"
         values = [summary.median(scenario, peer, figure, at_half) for figure in ("p50", "p99", "p999")]
-        return " / ".join("–" if value is None else f"{value / 1000:.2f}" for value in values)
+        return " / ".join(f"{value / 1000:.2f}" if value else "–" for value in values)
 
     row = [_title(peer), f"{median('mbps' if scenario.bulk else 'rps'):,.0f}", f"{median('cpu_us'):.1f}"]
     row += [f"{median('user_us'):.1f} + {median('system_us'):.1f}", latencies(False), f"{median('busy'):.0%}"]

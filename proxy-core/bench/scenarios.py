@@ -13,7 +13,7 @@ class Scenario:
     name: str
     title: str
     protocol: str  # "http", "https": the peer reads requests; "tcp": it only passes bytes; "files": it has no origin;
-    # "gzip": it compresses the origin's responses
+    # "gzip": it compresses the origin's responses; "h3": as "https", by HTTP/3
     path: str  # what the origin is asked for
     connections: int  # clients at a time
     close: bool = False  # a new connection for each request
@@ -22,6 +22,9 @@ class Scenario:
     streams: int = 0  # requests at a time on each connection, by HTTP/2; 0 for HTTP/1.1
     pause_ms: int = 0  # of each connection before each request, except during the warm-up
     header: str = ""  # one more line of each request, by wrk
+
+    def encrypted(self) -> bool:
+        return self.protocol in ("https", "h3")
 
 
 ALL = [
@@ -36,6 +39,7 @@ ALL = [
     Scenario("handshake", "HTTPS, full handshake per request, 128 B", "https", "/small", 32, close=True),
     Scenario("h2", "HTTP/2 by TLS, 8 connections of 16 streams, 128 B", "https", "/small", 8, streams=16),
     Scenario("h2-64", "HTTP/2 by TLS, 64 connections of one stream, 128 B", "https", "/small", 64, streams=1),
+    Scenario("h3", "HTTP/3, 2 connections with as many streams as allowed, 128 B", "h3", "/small", 2),
     Scenario("files-10k", "A file of 10 KB", "files", "/files/10k", 64),
     Scenario("files-1m", "A file of 1 MB", "files", "/files/1m", 16, bulk=True),
     # Scrimp LB compresses for at most half of its time, and sends the rest uncompressed. The pause keeps it below that.
@@ -72,6 +76,7 @@ GOALS = [
     Goal("tls", "cpu", "nginx", 0.85),
     Goal("handshake", "cpu", "nginx", 0.90),
     Goal("h2", "cpu", "haproxy", 1.00),
+    Goal("h3", "cpu", "caddy", 0.70),
     Goal("files-10k", "cpu", "nginx", 1.20),
     Goal("files-1m", "cpu", "nginx", 1.20),
     Goal("gzip", "cpu", "nginx", 1.10),

@@ -16,6 +16,7 @@ PACKAGES = {
     "ip": "iproute2",
     "gunicorn": "gunicorn",
     "h2load": "nghttp2-client",
+    "gtlsclient": "ngtcp2-client",
     "openssl": "openssl",
     "cc": "gcc libc6-dev",
     "strace": "strace",

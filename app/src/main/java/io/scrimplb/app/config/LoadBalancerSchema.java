@@ -92,6 +92,12 @@ final class LoadBalancerSchema {
                     ScalarTypes.BOOLEAN,
                     "Whether clients may use HTTP/2. With false they use HTTP/1.1, and gRPC does not work.")
             .defaultsTo("true");
+    static final Key<Boolean> HTTP3 = Key.of(
+                    "http3",
+                    ScalarTypes.BOOLEAN,
+                    "Whether clients may use HTTP/3. Each port with TLS then also listens on UDP: open it in the"
+                            + " firewall. Only on Linux.")
+            .defaultsTo("false");
 
     static final Key<List<PortRange>> ALLOWED_LISTEN_PORTS = Key.of(
                     "allowed-listen-ports",
@@ -256,6 +262,7 @@ final class LoadBalancerSchema {
                 HTTPS_REDIRECT_PORT,
                 PLAIN_PORTS,
                 HTTP2,
+                HTTP3,
                 ALLOWED_LISTEN_PORTS,
                 ALLOWED_DOMAINS));
         keys.addAll(SettingsSchema.DEFAULTS);
@@ -374,7 +381,8 @@ final class LoadBalancerSchema {
                 values.find(STATE_DIR),
                 values.find(HTTPS_REDIRECT_PORT).orElse(TlsConfig.Redirect.DEFAULT),
                 values.need(PLAIN_PORTS),
-                values.need(HTTP2));
+                values.need(HTTP2),
+                values.need(HTTP3));
     }
 
     static StaticBackendConfig staticBackend(Values values) {

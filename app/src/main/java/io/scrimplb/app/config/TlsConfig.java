@@ -14,6 +14,7 @@ import java.util.Optional;
  * @param redirect port that redirects to https
  * @param plainPorts listen ports with plain HTTP even if there are certificates
  * @param http2 whether clients may use HTTP/2, with TLS or without
+ * @param http3 whether clients may use HTTP/3 at the ports with TLS
  */
 public record TlsConfig(
         List<Certificate> certificates,
@@ -21,7 +22,8 @@ public record TlsConfig(
         Optional<Path> stateDirectory,
         Redirect redirect,
         List<Integer> plainPorts,
-        boolean http2) {
+        boolean http2,
+        boolean http3) {
     public TlsConfig {
         certificates = List.copyOf(certificates);
         plainPorts = List.copyOf(plainPorts);
@@ -41,13 +43,13 @@ public record TlsConfig(
     public TlsConfig with(SharedConfig shared) {
         return shared.acmeEmail()
                 .map(email -> new TlsConfig(
-                        certificates, ordering.orderedBy(email), stateDirectory, redirect, plainPorts, http2))
+                        certificates, ordering.orderedBy(email), stateDirectory, redirect, plainPorts, http2, http3))
                 .orElse(this);
     }
 
     /** A copy with the ACME settings and the state directory of another configuration. */
     public TlsConfig withAcmeOf(TlsConfig other) {
-        return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2);
+        return new TlsConfig(certificates, other.ordering, other.stateDirectory, redirect, plainPorts, http2, http3);
     }
 
     /** Directory for everything that has to survive a restart. */

@@ -72,6 +72,7 @@ class SmallProcessesIT {
                 .noneMatch(name -> name.matches(
                         ".*app.(edge.(acme|dns|vip)|orchestrator.(scaling|actuator)|store.(postgresql|database))[.].*"))
                 .noneMatch(name -> name.startsWith("io.scrimplb.proxy.compress.") || name.contains(".zstd."))
+                .noneMatch(name -> name.matches(".*[.](quic|http3|h3)[.].*"))
                 .noneMatch(name -> name.contains(".auth.oidc.") || name.startsWith("org.jose4j."))
                 .noneMatch(name -> name.endsWith(".ConsoleDomain") || name.endsWith(".AdminResponder"))
                 .doesNotContain("org.jgroups.protocols.AuthHeader");

@@ -8,8 +8,10 @@ import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.partners.Gateway;
 import io.scrimplb.proxy.partners.H2EndpointGateway;
 import io.scrimplb.proxy.partners.H2Gateway;
+import io.scrimplb.proxy.partners.H3Gateway;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.partners.TlsAddresses;
@@ -60,7 +62,8 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     private Duration drainPatience = ProxyOptions.defaults().drainPatience();
     private boolean logging;
     private RequestFilter[] filters = {};
-    private @Nullable H2Gateway gateway;
+    private @Nullable Gateway gateway;
+    private boolean http3;
     private boolean endpointsByHttp2;
     private final Map<InetSocketAddress, H2EndpointGateway> endpointGateways = new HashMap<>();
     /** With {@code -Dscrimp.test.tunnel=true} every test uses a tunnel. Those that look at addresses or at sockets fail then. */
@@ -130,7 +133,13 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
                 .withFilters(filters)
                 .withDrainPatience(drainPatience);
         server = ProxyEngine.create(logging ? options.withAccessLog(accessLog) : options);
-        return apply(spec);
+        List<SpecProblem> problems = apply(spec);
+        if (http3 && problems.stream().anyMatch(SpecProblem::bindFailure)) {
+            // The number of a free TCP port may be taken for UDP.
+            server().close();
+            return startWith(spec);
+        }
+        return problems;
     }
 
     /** Replaces clear text by TLS if the test class asks for it. */
@@ -151,7 +160,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
                 listeners,
                 spec.routes(),
                 spec.upstreams(),
-                new TlsSpec(List.of(OVER_TLS), List.of(), List.of()),
+                new TlsSpec(List.of(OVER_TLS), List.of(), List.of(), true, http3),
                 spec.limits(),
                 spec.timeouts(),
                 spec.trustedProxies()));
@@ -167,7 +176,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     @Override
     public void beforeEach(ExtensionContext context) {
-        byTls = AnnotationSupport.isAnnotated(context.getRequiredTestClass(), ByTls.class);
+        byTls = http3 || AnnotationSupport.isAnnotated(context.getRequiredTestClass(), ByTls.class);
     }
 
     /** Replaces the spec. The new one must be free of problems. */
@@ -203,6 +212,13 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     void overHttp2() {
         gateway = H2Gateway.to(() -> Optional.ofNullable(server)
                 .map(running -> running.boundListeners().get(SpecBuilder.WEB)));
+    }
+
+    /** Lets all clients that connect to {@link #entry} use HTTP/3. Those that connect to {@link #web} use TLS. */
+    void overHttp3() {
+        http3 = true;
+        gateway = new H3Gateway(() -> Optional.ofNullable(server)
+                .map(running -> running.boundListeners().get(SpecBuilder.WEB + "/http3")));
     }
 
     /** Lets the proxy use HTTP/2 for all HTTP/1.1 endpoints. */
@@ -285,7 +301,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     /** Waits until the proxy has got all that this many clients did before they left. A gateway may be far behind them. */
     void awaitPassedOn(int clients) {
-        H2Gateway between = gateway;
+        Gateway between = gateway;
         if (between != null) {
             await("the gateway to pass everything on")
                     .atMost(Duration.ofSeconds(40))

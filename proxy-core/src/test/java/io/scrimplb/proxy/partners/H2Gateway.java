@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.partners;
 
-import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -8,23 +7,17 @@ import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketException;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Supplier;
 
 /**
  * Lets an HTTP/1.1 client use HTTP/2 with a proxy: each of its connections becomes an HTTP/2 connection, and each request a
  * stream. So tests that are written for one version also run for the other. A reset stream ends the client's connection early.
  */
-public final class H2Gateway implements AutoCloseable {
-    private static final Set<String> HOP_BY_HOP =
-            Set.of("connection", "keep-alive", "transfer-encoding", "upgrade", "proxy-connection", "host", "te");
-
+public final class H2Gateway implements Gateway {
     private final AcceptingSocket accepting;
 
     private H2Gateway(Supplier<Optional<InetSocketAddress>> proxy) {
@@ -46,18 +39,9 @@ public final class H2Gateway implements AutoCloseable {
         return new H2Gateway(proxy);
     }
 
-    /** Whether this many clients have come, and their connections to the proxy are closed again. */
-    public boolean hasFinished(int clients) {
-        return accepting.accepted() >= clients && accepting.open() == 0;
-    }
-
-    public InetSocketAddress address() {
-        return accepting.address();
-    }
-
     @Override
-    public void close() {
-        accepting.close();
+    public AcceptingSocket accepting() {
+        return accepting;
     }
 
     /**
@@ -73,6 +57,7 @@ public final class H2Gateway implements AutoCloseable {
         private long initialWindow = 65_535;
         private int stream;
         private MessageHead request;
+        private Http1Response response;
         private boolean tunnel;
         private boolean responded;
         private boolean dead;
@@ -127,6 +112,7 @@ public final class H2Gateway implements AutoCloseable {
                 stream = h2.newStream();
                 streamWindow = initialWindow;
                 request = head;
+                response = new Http1Response(head, out);
                 responded = false;
             }
         }
@@ -144,15 +130,7 @@ public final class H2Gateway implements AutoCloseable {
             if (upgrade) {
                 fields.add(Hpack.field(":protocol", "websocket"));
             }
-            if (head.lists("TE", "trailers")) {
-                fields.add(Hpack.field("te", "trailers"));
-            }
-            for (MessageHead.Field field : head.fields()) {
-                String name = field.name().toLowerCase(Locale.ROOT);
-                if (!HOP_BY_HOP.contains(name)) {
-                    fields.add(Hpack.field(name, field.value()));
-                }
-            }
+            Gateway.endToEnd(head).forEach(field -> fields.add(Hpack.field(field.name(), field.value())));
             return Hpack.concat(fields.toArray(byte[][]::new));
         }
 
@@ -243,8 +221,6 @@ public final class H2Gateway implements AutoCloseable {
 
         /** Converts the frames of the responses to HTTP/1.1. */
         private final class Answer {
-            private boolean begun;
-            private boolean chunked;
 
             void take(H2Frame frame) throws IOException {
                 switch (frame.type()) {
@@ -288,36 +264,12 @@ public final class H2Gateway implements AutoCloseable {
             }
 
             private void headers(List<String> fields, boolean last) throws IOException {
-                if (begun) {
-                    write(chunked ? "0\r\n" + String.join("\r\n", fields) + "\r\n\r\n" : "");
-                    end();
-                    return;
-                }
-                int status = Integer.parseInt(fields.get(0).substring(":status: ".length()));
-                boolean opened = isWebSocket(request) && status == 200;
-                StringBuilder head = new StringBuilder("HTTP/1.1 " + (opened ? 101 : status) + " Whatever\r\n");
-                fields.subList(1, fields.size())
-                        .forEach(field -> head.append(field).append("\r\n"));
-                if (opened) {
-                    head.append("Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ")
-                            .append(WebSocketEndpoint.accept(request.value("Sec-WebSocket-Key")))
-                            .append("\r\n");
-                    begun = true;
+                if (isWebSocket(request) && fields.get(0).equals(":status: 200")) {
                     tunnel = true;
-                } else if (status >= 200) {
-                    boolean length = fields.stream().anyMatch(field -> field.startsWith("content-length: "));
-                    boolean never = request.method().equals("HEAD") || status == 204 || status == 304;
-                    begun = true;
-                    chunked = !length && !last && !never;
-                    if (chunked) {
-                        head.append("Transfer-Encoding: chunked\r\n");
-                    } else if (!length && !never) {
-                        head.append("Content-Length: 0\r\n");
-                    }
-                }
-                write(head.append("\r\n").toString());
-                if (opened) {
+                    response.switchToWebSocket(fields);
                     responded();
+                } else {
+                    response.headers(fields, last);
                 }
                 if (last) {
                     end();
@@ -325,30 +277,17 @@ public final class H2Gateway implements AutoCloseable {
             }
 
             private void data(byte[] bytes, boolean last) throws IOException {
-                if (bytes.length > 0) {
-                    ByteArrayOutputStream part = new ByteArrayOutputStream();
-                    if (chunked) {
-                        part.writeBytes(
-                                (Integer.toHexString(bytes.length) + "\r\n").getBytes(StandardCharsets.US_ASCII));
-                    }
-                    part.writeBytes(bytes);
-                    if (chunked) {
-                        part.writeBytes("\r\n".getBytes(StandardCharsets.US_ASCII));
-                    }
-                    out.write(part.toByteArray());
-                }
+                response.data(bytes);
                 if (last) {
-                    write(chunked ? "0\r\n\r\n" : "");
                     end();
                 }
             }
 
             private void end() throws IOException {
+                response.end();
                 if (tunnel) {
                     throw new EOFException();
                 }
-                begun = false;
-                chunked = false;
                 responded();
             }
 
@@ -357,13 +296,6 @@ public final class H2Gateway implements AutoCloseable {
                     responded = true;
                     state.notifyAll();
                 }
-            }
-
-            private void write(String text) throws IOException {
-                if (socket.isClosed()) {
-                    throw new SocketException("closed");
-                }
-                out.write(text.getBytes(StandardCharsets.ISO_8859_1));
             }
         }
     }

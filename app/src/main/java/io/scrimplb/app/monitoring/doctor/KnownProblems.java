@@ -44,7 +44,7 @@ final class KnownProblems {
 
     private static String check(ReportedProblem problem) {
         return switch (problem.object().split(" ", 2)[0]) {
-            case "listener", "standard" -> "ports";
+            case "listener", "standard", "http3" -> "ports";
             case Subject.APPLICATION -> problem.condition().equals(Problem.FAILING) ? REQUESTS : EndpointCheck.NAME;
             case "drain", "application-config-dir", "docker" -> EndpointCheck.NAME;
             case "certificates", "certificate", "acme" -> CertificateCheck.NAME;

@@ -11,9 +11,9 @@ import io.scrimplb.app.monitoring.fleet.TrafficHistory;
 import io.scrimplb.app.process.Version;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Role;
+import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
-import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.seed.Seed;
 import io.scrimplb.seed.SeedException;
 import java.net.InetAddress;
@@ -35,7 +35,7 @@ public record LoadBalancerChecks(
         Supplier<AdminStatus> status,
         Supplier<ClusterView> members,
         Supplier<LoadBalancerConfig> config,
-        TrafficCounters traffic,
+        ProxyEngine proxy,
         FleetView fleet,
         TrafficHistory history,
         Supplier<ProxySpec> spec) {
@@ -80,7 +80,7 @@ public record LoadBalancerChecks(
     }
 
     private List<Diagnosis> limits() {
-        long connections = traffic.listeners().stream()
+        long connections = proxy.traffic().listeners().stream()
                 .mapToLong(ListenerCounters::connections)
                 .sum();
         return ProcessCheck.limits(connections, config.get().limits().connections());
@@ -116,7 +116,7 @@ public record LoadBalancerChecks(
 
     private List<Diagnosis> ports(PortCheck check) {
         return check.run(
-                status.get().listeners(), members.get().self().address().getPort());
+                status.get().listeners(), members.get().self().address().getPort(), Http3Check.of(proxy));
     }
 
     private List<Diagnosis> applications() {

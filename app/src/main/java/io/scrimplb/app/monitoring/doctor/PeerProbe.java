@@ -57,7 +57,7 @@ public final class PeerProbe implements Feature {
      */
     record Observation(String version, Duration ahead, Map<Integer, Result> ports) {}
 
-    /** On the wire: {@code ID PORT,…}. */
+    /** On the wire: {@code ID PORT,…}. The ports of {@link #quic} are negative, so versions without HTTP/3 skip them. */
     private record Request(String id, List<Integer> ports) {
         String encode() {
             return id + " " + ports.stream().map(String::valueOf).collect(Collectors.joining(","));
@@ -70,7 +70,7 @@ public final class PeerProbe implements Feature {
                     Stream.of(words[1].split(",", -1))
                             .limit(MAX_PORTS)
                             .map(Integer::valueOf)
-                            .filter(port -> port > 0 && port <= 0xFFFF)
+                            .filter(port -> port != 0 && port >= -0xFFFF && port <= 0xFFFF)
                             .toList());
         }
     }
@@ -149,6 +149,11 @@ public final class PeerProbe implements Feature {
         responses.subscribe(Runnable::run, this::receive);
     }
 
+    /** How questions and answers name a UDP port with HTTP/3. Other ports are TCP. */
+    static int quic(int port) {
+        return -port;
+    }
+
     /** Asks all other load balancers at once. Blocks for 6 s at most. */
     List<PeerResult> probe(Collection<Integer> ports) {
         String id = Long.toString(ids.incrementAndGet(), Character.MAX_RADIX);
@@ -191,11 +196,22 @@ public final class PeerProbe implements Feature {
         if (host == null) {
             return;
         }
-        List<InetSocketAddress> wanted = request.ports().stream()
-                .map(port -> new InetSocketAddress(host, port))
-                .toList();
+        Map<Boolean, List<InetSocketAddress>> byTcp = request.ports().stream()
+                .collect(Collectors.partitioningBy(
+                        port -> port > 0,
+                        Collectors.mapping(port -> new InetSocketAddress(host, Math.abs(port)), Collectors.toList())));
+        List<InetSocketAddress> wanted = byTcp.getOrDefault(true, List.of());
+        // At the same time, because a firewall makes each of the two wait for its whole limit.
+        var byQuic = Worker.callOnce("check-quic", () -> QuicProbe.ask(byTcp.getOrDefault(false, List.of()), CONNECT));
         Map<Integer, Result> results = new LinkedHashMap<>();
         ConnectProbe.connect(wanted, CONNECT).forEach((address, result) -> results.put(address.getPort(), result));
+        try {
+            byQuic.get().forEach((address, result) -> results.put(quic(address.getPort()), result));
+        } catch (ExecutionException tooManyOpenFiles) {
+            // These ports have no result, which the other one reports as unknown.
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
         responses.send(to.id(), new Response(request.id(), version, receivedAt, clock.millis(), results));
     }
 

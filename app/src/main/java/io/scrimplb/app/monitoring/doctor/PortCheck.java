@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Checks whether the other load balancers reach the ports of this one. They also tell their time and version, so this
@@ -31,7 +32,7 @@ record PortCheck(PeerProbe others, String version) {
     private static final Duration CLOCK_TOLERANCE = Duration.ofSeconds(5);
 
     /** @param clusterPort port at which the others reach this member */
-    List<Diagnosis> run(List<ListenerStatus> listeners, int clusterPort) {
+    List<Diagnosis> run(List<ListenerStatus> listeners, int clusterPort, Http3Check http3) {
         TreeSet<Integer> ports = new TreeSet<>();
         for (ListenerStatus listener : listeners) {
             if (listener.bound() && !isLocal(listener.address())) {
@@ -39,7 +40,8 @@ record PortCheck(PeerProbe others, String version) {
             }
         }
         ports.add(clusterPort);
-        List<PeerResult> peerResults = others.probe(ports);
+        List<PeerResult> peerResults = others.probe(
+                Stream.concat(ports.stream(), http3.questions().stream()).toList());
         List<Diagnosis> findings = new ArrayList<>();
         if (peerResults.isEmpty()) {
             findings.add(Diagnosis.unknown(
@@ -59,6 +61,7 @@ record PortCheck(PeerProbe others, String version) {
                 version(peer.name(), observation.get().version(), findings);
             }
         }
+        findings.addAll(http3.run(peerResults));
         return findings;
     }
 
@@ -66,7 +69,7 @@ record PortCheck(PeerProbe others, String version) {
             String other, Map<Integer, Result> results, TreeSet<Integer> asked, int clusterPort, List<Diagnosis> to) {
         Map<Result, TreeSet<Integer>> closed = new EnumMap<>(Result.class);
         results.forEach((port, result) -> {
-            if (result != Result.OPEN) {
+            if (result != Result.OPEN && asked.contains(port)) {
                 closed.computeIfAbsent(result, key -> new TreeSet<>()).add(port);
             }
         });

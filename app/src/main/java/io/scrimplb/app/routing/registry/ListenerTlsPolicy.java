@@ -12,15 +12,16 @@ import java.util.Set;
  * @param httpsPort target of the redirect; also the port of applications that asked for the redirect port, and the
  *     default port of applications that speak TLS themselves
  * @param http2 whether clients may use HTTP/2
+ * @param http3 whether clients may use HTTP/3
  */
 public record ListenerTlsPolicy(
-        boolean on, Set<Integer> plainPorts, OptionalInt redirectPort, int httpsPort, boolean http2) {
+        boolean on, Set<Integer> plainPorts, OptionalInt redirectPort, int httpsPort, boolean http2, boolean http3) {
     /** Default port of https URLs (RFC 9110, 4.2.2). */
     public static final int HTTPS_PORT = 443;
 
     /** Without certificates: clear text on every port but 443. */
     public static final ListenerTlsPolicy OFF =
-            new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), HTTPS_PORT, true);
+            new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), HTTPS_PORT, true, false);
 
     public ListenerTlsPolicy {
         plainPorts = Set.copyOf(plainPorts);

@@ -125,18 +125,17 @@ final class SpecDerivation {
             new AuthBinding(policy, applications, used, findings).bind(upstreams);
         }
         addConsole(upstreams, findings);
+        if (tls.http3() && encryptedListeners(listeners.values()).isEmpty()) {
+            findings.add(new ProblemFinder.Finding(
+                    new Subject("http3", ""), "is not served, because it needs HTTPS: " + howToGetHttps()));
+        }
         List<CertificateSpec> certificates = certificates(listeners.values(), routes, material, findings);
         return new ProxySpec(
                 0,
                 List.copyOf(listeners.values()),
                 routes,
                 upstreams,
-                new TlsSpec(
-                        certificates,
-                        assignment.passthroughs(),
-                        material.challenges(),
-                        policy.claims().tls().http2(),
-                        false),
+                new TlsSpec(certificates, assignment.passthroughs(), material.challenges(), tls.http2(), tls.http3()),
                 forwarding.limits(),
                 forwarding.timeouts(),
                 forwarding.trustedProxies());
@@ -156,11 +155,14 @@ final class SpecDerivation {
             claims.consoleDomain()
                     .ifPresent(domain -> findings.add(new ProblemFinder.Finding(
                             new Subject("console", ""),
-                            "is not served at " + domain + ", because it needs HTTPS: "
-                                    + (claims.tls().on()
-                                            ? "take port " + claims.defaultListenPort() + " out of plain-ports"
-                                            : "turn on acme, or set certificates"))));
+                            "is not served at " + domain + ", because it needs HTTPS: " + howToGetHttps())));
         }
+    }
+
+    private String howToGetHttps() {
+        return policy.claims().tls().on()
+                ? "take port " + policy.claims().defaultListenPort() + " out of plain-ports"
+                : "turn on acme, or set certificates";
     }
 
     private void open(int port, Map<Integer, PortUsage> ports, Map<Integer, ListenerSpec> listeners) {

@@ -76,7 +76,8 @@ final class ConfigMapper {
                     case PORT -> OptionalInt.of(tls.redirect().port());
                 },
                 listen.httpsPort(),
-                tls.http2());
+                tls.http2(),
+                tls.http3());
     }
 
     /** Certificate files, in order of priority. */

@@ -103,7 +103,7 @@ record Monitoring(
                 clock);
         var peerProbe = new PeerProbe(peers);
         var diagnostics = new LoadBalancerChecks(
-                status::now, () -> cluster.joined().view(), current, proxy.traffic(), fleet, history, spec);
+                status::now, () -> cluster.joined().view(), current, proxy, fleet, history, spec);
         Feature pages = Feature.onOpen(to -> {
             register(to.metrics());
             to.addResources(new FleetResources(fleet, eventFeed, overview, records.changes()::isCurrent).all());

@@ -228,7 +228,8 @@ final class PasswordTest {
     void aTenantCannotAskForTheOperatorsPasswordInClearText() throws Exception {
         site.configure(
                         PROTECTED,
-                        new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(TestCluster.DEFAULT_PORT), 443, true))
+                        new ListenerTlsPolicy(
+                                true, Set.of(), OptionalInt.of(TestCluster.DEFAULT_PORT), 443, true, false))
                 .tenant("shop", "shop.test/", "'plain-http': true");
 
         assertThat(site.cluster.registry.spec().routes()).isNotEmpty().noneMatch(RouteSpec::plain);
@@ -244,7 +245,8 @@ final class PasswordTest {
         assertThat(site.get("shop.test/", ANNA).status()).isEqualTo(200);
         assertThat(site.last().values("Authorization")).hasSize(1);
         site.configure(
-                filters, new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(TestCluster.DEFAULT_PORT), 443, true));
+                filters,
+                new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(TestCluster.DEFAULT_PORT), 443, true, false));
         assertThat(site.cluster.registry.spec().routes()).anyMatch(RouteSpec::plain);
         assertThat(site.problems()).noneMatch(line -> line.startsWith("application"));
     }

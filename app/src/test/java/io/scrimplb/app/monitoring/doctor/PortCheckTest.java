@@ -8,6 +8,10 @@ import io.scrimplb.app.feature.peers.SimulatedNetwork;
 import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
 import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.testing.RefusingAddress;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.time.Clock;
@@ -16,6 +20,9 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -136,6 +143,53 @@ class PortCheckTest {
         assertThat(check(open.getLocalPort())).extracting(Diagnosis::level).containsOnly(Level.OK);
     }
 
+    @Test
+    void tellsWhetherTheOtherReachesTheUdpPortOfHttp3() throws Exception {
+        try (DatagramSocket quic = new DatagramSocket(0, LOOPBACK);
+                DatagramSocket firewall = new DatagramSocket(0, LOOPBACK)) {
+            var server = CompletableFuture.runAsync(() -> loseOnePacketAndNegotiate(quic));
+
+            List<Diagnosis> findings = http3(Map.of(quic.getLocalPort(), 0L, firewall.getLocalPort(), 0L));
+
+            server.join();
+            assertThat(findings).extracting(Diagnosis::level).containsExactlyInAnyOrder(Level.OK, Level.WARNING);
+            assertThat(findings)
+                    .extracting(Diagnosis::message)
+                    .contains("UDP port " + quic.getLocalPort() + " (HTTP/3) is open, and lb-b reaches it")
+                    .anyMatch(message -> message.startsWith("lb-b cannot reach UDP port " + firewall.getLocalPort())
+                            && message.contains("Allow UDP"));
+        }
+    }
+
+    @Test
+    void aloneOnlyClientsFromTheInternetShowThatHttp3IsReached() {
+        network.leave("lb-b");
+
+        assertThat(http3(Map.of(443, 0L, 8443, 1L)))
+                .extracting(Diagnosis::level)
+                .containsExactly(Level.UNKNOWN, Level.OK);
+    }
+
+    private static void loseOnePacketAndNegotiate(DatagramSocket socket) {
+        try {
+            DatagramPacket packet = new DatagramPacket(new byte[1500], 1500);
+            socket.receive(packet);
+            socket.receive(packet);
+            assertThat(packet.getLength()).isGreaterThanOrEqualTo(1200);
+            packet.setData(new byte[] {(byte) 0x80, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1});
+            socket.send(packet);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private List<Diagnosis> http3(Map<Integer, Long> connections) {
+        return new PortCheck(own, "1.0")
+                .run(List.of(), cluster.getLocalPort(), new Http3Check(new TreeMap<>(connections))).stream()
+                        .filter(finding -> finding.message().contains("HTTP/3"))
+                        .toList();
+    }
+
     private List<Diagnosis> check(int... ports) {
 
         return check(own, ports);
@@ -145,7 +199,7 @@ class PortCheckTest {
         List<ListenerStatus> listeners = Arrays.stream(ports)
                 .mapToObj(port -> new ListenerStatus("" + port, "0.0.0.0:" + port, "http", true))
                 .toList();
-        return new PortCheck(view, "1.0").run(listeners, cluster.getLocalPort());
+        return new PortCheck(view, "1.0").run(listeners, cluster.getLocalPort(), new Http3Check(new TreeMap<>()));
     }
 
     private PeerProbe join(String name, String version, Clock clock, Duration limit) {

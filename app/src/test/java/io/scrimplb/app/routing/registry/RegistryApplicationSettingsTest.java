@@ -53,7 +53,9 @@ final class RegistryApplicationSettingsTest {
     }
 
     private TestCluster encrypted(Integer... plainPorts) {
-        return with(new ListenerTlsPolicy(true, Set.of(plainPorts), OptionalInt.of(80), 443, true), SharedConfig.EMPTY);
+        return with(
+                new ListenerTlsPolicy(true, Set.of(plainPorts), OptionalInt.of(80), 443, true, false),
+                SharedConfig.EMPTY);
     }
 
     private TestCluster with(ListenerTlsPolicy tls, SharedConfig shared) {
@@ -153,7 +155,7 @@ final class RegistryApplicationSettingsTest {
         assertThat(atPort80()).containsExactly("a.test/ redirected");
         assertThat(problems("plain-http")).singleElement().asString().contains("port 80", "join token");
 
-        with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true), decided("old@a.test", PLAIN));
+        with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true, false), decided("old@a.test", PLAIN));
         assertThat(atPort80()).containsExactly("a.test/ plain");
 
         encrypted().announce("web", httpsOnly, new Announcement(9, null, List.of()));
@@ -182,7 +184,7 @@ final class RegistryApplicationSettingsTest {
 
     @Test
     void plainHttpWithoutARedirectPortIsReported() {
-        with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true), SharedConfig.EMPTY)
+        with(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true, false), SharedConfig.EMPTY)
                 .backend("web", app("old", "a.test", "/", PLAIN));
 
         assertThat(problems("plain-http")).singleElement().asString().contains("set https-redirect-port");

@@ -261,7 +261,7 @@ class RegistryQuotaTest {
                 List.of(),
                 443,
                 ApplicationDefaults.BUILT_IN,
-                new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true))));
+                new ListenerTlsPolicy(true, Set.of(), OptionalInt.of(80), 443, true, false))));
         cluster.registry.material(new CertificateRegistry(Clock.systemUTC()).material());
         return cluster;
     }

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Timeout;
 class RegistryTlsTest {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
     private static final ListenerTlsPolicy ON =
-            new ListenerTlsPolicy(true, Set.of(8081), OptionalInt.of(80), 443, true);
+            new ListenerTlsPolicy(true, Set.of(8081), OptionalInt.of(80), 443, true, false);
 
     private final TestCluster cluster = new TestCluster();
     private final CertificateRegistry board = new CertificateRegistry(Clock.systemUTC());
@@ -61,6 +61,22 @@ class RegistryTlsTest {
         cluster.registry.policy(policy(ON, 443));
         cluster.registry.material(board.material());
         return cluster;
+    }
+
+    @Test
+    void http3IsAProblemUntilAPortHasTls() {
+        cluster.registry.policy(
+                policy(new ListenerTlsPolicy(false, Set.of(), OptionalInt.empty(), 443, true, true), 80));
+        cluster.registry.spec();
+        assertThat(cluster.registry.status().problems())
+                .extracting(problem -> problem.subject() + " " + problem.message())
+                .containsExactly("http3 is not served, because it needs HTTPS: turn on acme, or set certificates");
+
+        cluster.registry.policy(
+                policy(new ListenerTlsPolicy(true, Set.of(), OptionalInt.empty(), 443, true, true), 443));
+
+        assertThat(cluster.registry.spec().tls().http3()).isTrue();
+        assertThat(cluster.registry.status().problems()).isEmpty();
     }
 
     /** Port and kind of each listener. */

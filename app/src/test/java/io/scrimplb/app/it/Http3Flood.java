@@ -1,0 +1,135 @@
+package io.scrimplb.app.it;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioDatagramChannel;
+import io.netty.handler.codec.http3.DefaultHttp3DataFrame;
+import io.netty.handler.codec.http3.DefaultHttp3HeadersFrame;
+import io.netty.handler.codec.http3.Http3;
+import io.netty.handler.codec.http3.Http3ClientConnectionHandler;
+import io.netty.handler.codec.http3.Http3HeadersFrame;
+import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicSslContext;
+import io.netty.handler.codec.quic.QuicSslContextBuilder;
+import io.netty.handler.codec.quic.QuicStreamChannel;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import io.netty.util.concurrent.Future;
+import java.net.InetSocketAddress;
+import java.security.cert.Certificate;
+import java.util.concurrent.TimeUnit;
+
+/** Hostile HTTP/3 clients. Each has an address of its own in 127.0.0.0/8, which is not that of honest clients. */
+final class Http3Flood implements AutoCloseable {
+    private static final int PACKETS_OF_A_SENDER = 25;
+    private static final int STREAMS = 100;
+
+    private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
+    private final QuicSslContext tls = QuicSslContextBuilder.forClient()
+            .trustManager(InsecureTrustManagerFactory.INSTANCE)
+            .applicationProtocols("h3")
+            .build();
+    private final ByteBuf upload =
+            Unpooled.unreleasableBuffer(Unpooled.directBuffer().writeZero(256 << 10));
+    private final InetSocketAddress target;
+    private final String host;
+    private int senders;
+
+    Http3Flood(int port, String host) {
+        this.target = new InetSocketAddress("127.0.0.1", port);
+        this.host = host;
+    }
+
+    /** Sends real first packets, and never reads an answer, like somebody who forges the sender. */
+    void firstPackets(int count) throws InterruptedException {
+        for (int sent = 0; sent < count; sent += PACKETS_OF_A_SENDER) {
+            Channel udp = socket(false);
+            for (int i = 0; i < PACKETS_OF_A_SENDER; i++) {
+                var unused = connect(udp);
+            }
+            // The packets leave within the tasks that the loop has by now, or those that these add.
+            for (int i = 0; i < 3; i++) {
+                loop.submit(() -> {}).sync();
+            }
+            udp.close().sync();
+        }
+    }
+
+    /**
+     * Opens a connection with many uploads that never end and downloads that it does not read.
+     *
+     * @return false if it got no connection
+     */
+    boolean streams(String uploadPath, String downloadPath) throws InterruptedException {
+        Future<QuicChannel> connected = connect(socket(true)).await();
+        for (int i = 0; i < STREAMS && connected.isSuccess(); i++) {
+            boolean uploads = i % 4 != 0;
+            Future<QuicStreamChannel> opened = Http3.newRequestStreamBootstrap(connected.getNow(), new Silent())
+                    .option(ChannelOption.AUTO_READ, false)
+                    .create()
+                    .await();
+            if (!opened.isSuccess()) {
+                break;
+            }
+            Http3HeadersFrame head = new DefaultHttp3HeadersFrame();
+            head.headers()
+                    .scheme("https")
+                    .authority(host)
+                    .method(uploads ? "POST" : "GET")
+                    .path(uploads ? uploadPath : downloadPath);
+            QuicStreamChannel stream = opened.getNow();
+            var unused = stream.writeAndFlush(head);
+            unused = uploads
+                    ? stream.writeAndFlush(new DefaultHttp3DataFrame(upload.duplicate()))
+                    : stream.shutdownOutput();
+        }
+        return connected.isSuccess();
+    }
+
+    /** Connects like an honest client, and returns the certificate that it gets. */
+    Certificate certificate() throws Exception {
+        return connect(socket(true)).get().sslEngine().getSession().getPeerCertificates()[0];
+    }
+
+    private Channel socket(boolean reads) throws InterruptedException {
+        senders++;
+        return new Bootstrap()
+                .group(loop)
+                .channel(NioDatagramChannel.class)
+                .option(ChannelOption.AUTO_READ, reads)
+                .handler(Http3.newQuicClientCodecBuilder()
+                        .sslEngineProvider(quic -> tls.newEngine(quic.alloc(), host, target.getPort()))
+                        .initialMaxData(1 << 20)
+                        .initialMaxStreamDataBidirectionalLocal(4096)
+                        .build())
+                .bind("127.1." + (senders >> 8) + "." + (senders & 0xFF), 0)
+                .sync()
+                .channel();
+    }
+
+    private Future<QuicChannel> connect(Channel udp) {
+        return QuicChannel.newBootstrap(udp)
+                .handler(new Http3ClientConnectionHandler())
+                .remoteAddress(target)
+                .connect();
+    }
+
+    private static final class Silent extends ChannelInboundHandlerAdapter {
+        @Override
+        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+            // The load balancer may reset what it has no room for.
+        }
+    }
+
+    @Override
+    public void close() {
+        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
+    }
+}

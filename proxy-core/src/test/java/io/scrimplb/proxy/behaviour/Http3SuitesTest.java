@@ -1,0 +1,182 @@
+package io.scrimplb.proxy.behaviour;
+
+import io.scrimplb.proxy.ProxyOptions.Transport;
+import io.scrimplb.proxy.partners.H2Client;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.params.provider.Arguments;
+
+/** Runs the behaviour tests with HTTP/3 clients. Leaves out tests that have no meaning in HTTP/3 or an own version elsewhere. WebSocketTest does not run, because WebSockets stay on TCP. */
+class Http3SuitesTest {
+    @Nested
+    class Bodies extends BodyTest {
+        {
+            proxy.overHttp3();
+        }
+
+        static Stream<Arguments> sizes() {
+            return Stream.of(Transport.EPOLL, Transport.IO_URING)
+                    .flatMap(transport -> Stream.of(0, 64 << 10, 3 << 20)
+                            .flatMap(size -> Stream.of(
+                                    Arguments.of(transport, size, false), Arguments.of(transport, size, true))));
+        }
+
+        /** It counts the bytes of HTTP/1.1, and a reset stream drops what has not been sent yet. */
+        @Override
+        void aLargeDownloadIsCountedExactlyAndEndsWhereItsEndpointBreaksOff(Transport transport) {}
+
+        @Override
+        void aLargeDownloadIsCountedExactlyIfItsEndpointResets(Transport transport) {}
+    }
+
+    @Nested
+    class HeaderForwarding extends HeaderForwardingTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** HTTP/3 names are in lower case, and the parts of a cookie move to the end. */
+        @Override
+        void theOtherLinesKeepTheirOrderTheirCaseAndTheirBytes() {}
+    }
+
+    @Nested
+    class Filters extends FilterTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** Without the gateway, which does not notice that its client leaves. */
+        @Override
+        AutoCloseable sendWaiting() throws Exception {
+            H2Client client = H2Client.connect(proxy.web());
+            client.get("a.test", "/wait");
+            return client;
+        }
+    }
+
+    @Nested
+    class RouteFilters extends RouteFilterTest {
+        {
+            proxy.overHttp3();
+        }
+    }
+
+    @Nested
+    class ClientAffinity extends ClientAffinityTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** Not for HTTP. */
+        @Override
+        void tcpSessionsOfAClientReachTheSameEndpoint() {}
+    }
+
+    @Nested
+    class LocalReplies extends LocalReplyTest {
+        {
+            proxy.overHttp3();
+        }
+
+        @Override
+        void anHttp10ClientGetsAReplyThatEndsWithTheConnection() {}
+
+        /** HTTP/3 has no reason after the status. */
+        @Override
+        void anErrorOfTheApplicationPassesUntouched(int status) {}
+    }
+
+    @Nested
+    class InterimResponses extends InterimResponseTest {
+        {
+            proxy.overHttp3();
+        }
+    }
+
+    @Nested
+    class Retries extends RetryTest {
+        {
+            proxy.overHttp3();
+        }
+    }
+
+    @Nested
+    class Routing extends RoutingTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** HTTP/3 has no absolute form. */
+        @Override
+        void anAbsoluteFormTargetIsRoutedByItsHostAndGoesOutInOriginForm() {}
+
+        @Override
+        void anAbsoluteFormTargetGivesAnHttp10RequestWithoutHostItsHost() {}
+
+        @Override
+        void anHttp10RequestWithoutHostGoesToTheDefault() {}
+    }
+
+    @Nested
+    class Loops extends RequestLoopTest {
+        {
+            proxy.overHttp3();
+        }
+    }
+
+    @Nested
+    class Timeouts extends TimeoutTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** See Http3AbuseTest for slow header blocks. */
+        @Override
+        void aHeadThatStallsIs408AndTheConnectionEnds() {}
+
+        @Override
+        void aHeadThatTricklesIsNoBetterThanOneThatStalls() {}
+
+        @Override
+        void theTimeForAHeadBeginsAnewWithEachRequest() {}
+    }
+
+    @Nested
+    class BackPressure extends BackPressureTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** In HTTP/3, the number of streams is limited instead. */
+        @Override
+        void pipelinedRequestsBehindASlowOneAreNotReadWithoutBound(Transport transport) {}
+
+        /** See Http2FlowTest for windows. */
+        @Override
+        void aClientThatStopsReadingStopsTheEndpoint(Transport transport, boolean chunked) {}
+    }
+
+    @Nested
+    class Telemetry extends TelemetryTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** The number of bytes and the protocol's name differ; see Http2Test. */
+        @Override
+        void connectionsAndBytesOfAListenerAreExact() {}
+
+        @Override
+        void aRecordTellsTheWholeExchange() {}
+
+        @Override
+        void aRecordOfAMalformedRequestSaysSo() {}
+
+        @Override
+        void failuresAreCountedByCause() {}
+
+        @Override
+        void aRecordOfAClientThatLeftSaysSo() {}
+    }
+}
