@@ -92,10 +92,10 @@ public record Claims(List<String> domains, List<PortRange> ports, List<AddressRa
     }
 
     /**
-     * Whether an application may take all connections to a port. Beside a list of domains the port must have been named. It must
+     * Whether an application may take all connections or datagrams of a port. Beside a list of domains the port must have been named. It must
      * not be 80 or 443 then: the clients of all domains arrive there, and so do the checks of certificate authorities.
      */
-    public boolean allowsRawTcp(int port) {
+    public boolean allowsWholePort(int port) {
         return allowsPort(port) && (allowsDomain(ANY_DOMAIN) || (namesPorts() && port != 80 && port != 443));
     }
 

@@ -162,9 +162,11 @@ public record ApplicationFlag(
             List<String> paths =
                     routes.values().stream().limit(1).flatMap(Set::stream).toList();
             routes.remove("");
-            if (protocol.filter(ApplicationProtocol.TCP::equals).isPresent() && listenPort.isEmpty()) {
-                throw new BadValueException("a tcp application needs its own port on the load balancer: write " + name
-                        + "=" + port + "/tcp@PORT, with a PORT such as 8500");
+            if (protocol.filter(ApplicationProtocol::takesWholePort).isPresent() && listenPort.isEmpty()) {
+                String label = protocol.get().label();
+                throw new BadValueException(
+                        "a " + label + " application needs its own port on the load balancer: write " + name + "="
+                                + port + "/" + label + "@PORT, with a PORT such as 8500");
             }
             return new ApplicationFlag(
                     name,

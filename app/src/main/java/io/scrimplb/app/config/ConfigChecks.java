@@ -99,7 +99,7 @@ final class ConfigChecks {
     }
 
     private void checkApplication(Values application) {
-        boolean tcp = application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol.TCP::equals);
+        boolean tcp = application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol::takesWholePort);
         boolean tls = application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol.TLS::equals);
         if (tcp && !application.has(ApplicationSchema.LISTEN_PORT)) {
             problems.add(

@@ -4,7 +4,6 @@ import io.scrimplb.app.config.schema.Key;
 import io.scrimplb.app.config.schema.ProblemList;
 import io.scrimplb.app.config.schema.QuotedText;
 import io.scrimplb.app.config.schema.Values;
-import io.scrimplb.membership.ApplicationProtocol;
 import java.util.List;
 
 /** Checks that the settings for TLS towards clients fit together. */
@@ -113,9 +112,7 @@ final class TlsChecks {
     /** Whether a static backend has a listener with plain HTTP. Announced applications may come and go. */
     private static boolean hasPlainStaticBackend(Values values) {
         return values.find(LoadBalancerSchema.STATIC_BACKENDS).orElse(List.of()).stream()
-                .filter(backend -> !backend.is(
-                        ApplicationSchema.PROTOCOL,
-                        protocol -> protocol == ApplicationProtocol.TCP || protocol == ApplicationProtocol.TLS))
+                .filter(backend -> !backend.is(ApplicationSchema.PROTOCOL, protocol -> !protocol.isHttp()))
                 .anyMatch(backend -> backend.is(ApplicationSchema.LISTEN_PORT, port -> isPlain(values, port)));
     }
 

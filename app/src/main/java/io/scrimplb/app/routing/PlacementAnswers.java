@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing;
 
 import io.scrimplb.app.routing.control.ControlLoop;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MembershipEvents;
@@ -41,8 +42,8 @@ public final class PlacementAnswers implements MembershipEvents {
         });
     }
 
-    private boolean isOpen(int port) {
+    private boolean isOpen(ListenPort port) {
         return control.status().listeners().stream()
-                .anyMatch(listener -> listener.bound() && listener.name().equals(Integer.toString(port)));
+                .anyMatch(listener -> listener.bound() && listener.name().equals(port.toString()));
     }
 }

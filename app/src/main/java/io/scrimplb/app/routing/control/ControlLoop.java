@@ -21,6 +21,7 @@ import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.seed.io.FailureLog;
 import java.net.InetSocketAddress;
 import java.time.Clock;
@@ -447,7 +448,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         if (listener instanceof HttpListenerSpec http) {
             return http.tls() ? "https" : http.redirectPort().isPresent() ? "redirect" : "http";
         }
-        return "tcp";
+        return listener instanceof UdpListenerSpec ? "udp" : "tcp";
     }
 
     /** Updates the status at once for a problem of the cluster; other events update it with the next swap. */

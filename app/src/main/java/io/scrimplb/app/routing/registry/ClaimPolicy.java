@@ -61,8 +61,8 @@ public record ClaimPolicy(
     }
 
     /** Whether a port stays an HTTP port whoever claims it: the default port, and the one that redirects to https. */
-    boolean isHttpOnly(int port) {
-        return port == defaultListenPort || tls.redirects(port);
+    boolean isHttpOnly(ListenPort port) {
+        return !port.udp() && (port.number() == defaultListenPort || tls.redirects(port.number()));
     }
 
     /** @param domain in lower case; {@code *} for any host */

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ClaimTable {
     private final SortedMap<String, List<RouteClaim>> hosts = new TreeMap<>();
-    private final SortedMap<Integer, PortUsage> ports = new TreeMap<>();
+    private final SortedMap<ListenPort, PortUsage> ports = new TreeMap<>();
     private ClaimPolicy policy;
     private long sequence;
 
@@ -32,7 +32,7 @@ final class ClaimTable {
     ClaimTable copy() {
         ClaimTable copy = new ClaimTable(policy);
         copy.hosts.putAll(hosts);
-        ports.forEach((number, usage) -> copy.ports.put(number, usage.copy()));
+        ports.forEach((port, usage) -> copy.ports.put(port, usage.copy()));
         copy.sequence = sequence;
         return copy;
     }
@@ -59,12 +59,12 @@ final class ClaimTable {
     }
 
     /** The use of each claimed port. */
-    SortedMap<Integer, PortUsage> ports() {
+    SortedMap<ListenPort, PortUsage> ports() {
         return Collections.unmodifiableSortedMap(ports);
     }
 
     PortUsage port(RouteClaim claim) {
-        return Objects.requireNonNull(ports.get(claim.port()));
+        return Objects.requireNonNull(ports.get(claim.listenPort()));
     }
 
     /**
@@ -81,7 +81,7 @@ final class ClaimTable {
         // Last, so that an application that changes its claims on a port does not lose the port to one that waits for
         // it.
         change.touched.forEach(PortUsage::settle);
-        change.touched.stream().filter(PortUsage::isEmpty).forEach(port -> ports.remove(port.number()));
+        change.touched.stream().filter(PortUsage::isEmpty).forEach(port -> ports.remove(port.port()));
     }
 
     /**
@@ -116,8 +116,8 @@ final class ClaimTable {
                 return;
             }
             own.forEach(claim -> port(claim).remove(claim));
-            created.forEach(
-                    claim -> ports.computeIfAbsent(claim.port(), this::newPort).add(claim));
+            created.forEach(claim ->
+                    ports.computeIfAbsent(claim.listenPort(), this::newPort).add(claim));
             List<RouteClaim> next = replaced.computeIfAbsent(present, list -> new HashMap<>())
                     .computeIfAbsent(created, claimed -> inOrder(others, claimed));
             if (next.isEmpty()) {
@@ -140,8 +140,8 @@ final class ClaimTable {
             return List.copyOf(all);
         }
 
-        private PortUsage newPort(int number) {
-            return new PortUsage(number, policy);
+        private PortUsage newPort(ListenPort port) {
+            return new PortUsage(port, policy);
         }
 
         private void touch(PortUsage port, String host, List<RouteClaim> next) {

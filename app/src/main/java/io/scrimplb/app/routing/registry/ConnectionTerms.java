@@ -86,7 +86,7 @@ record ConnectionTerms(
                     case HTTP -> EndpointProtocol.HTTP;
                     case HTTPS -> EndpointProtocol.HTTPS;
                     case H2C -> EndpointProtocol.H2C;
-                    case TCP, TLS -> EndpointProtocol.RAW;
+                    case TCP, TLS, UDP -> EndpointProtocol.RAW;
                 },
                 tls,
                 proxyProtocol);

@@ -281,7 +281,7 @@ final class OfferValidator {
     private RouteSet routes(String source, ApplicationProtocol protocol, Request request, List<String> refusals) {
         int asked = request.listenPort() == null ? defaultPort(protocol) : request.listenPort();
         // The redirect port sends every request to https, so the application is reached there.
-        boolean moved = protocol != ApplicationProtocol.TCP && policy.tls().movesToHttps(asked);
+        boolean moved = !protocol.takesWholePort() && policy.tls().movesToHttps(asked);
         int port = moved ? policy.tls().httpsPort() : asked;
         RouteSet routes = RouteSet.NONE;
         if (!request.isUsableAs(protocol)) {
@@ -300,8 +300,8 @@ final class OfferValidator {
                             .map(PortRange::toString)
                             .toList())
                     + "); it is not opened");
-        } else if (protocol == ApplicationProtocol.TCP) {
-            routes = tcp(source, port, request.rights(), refusals);
+        } else if (protocol.takesWholePort()) {
+            routes = whole(source, port, protocol, request.rights(), refusals);
         } else if (protocol == ApplicationProtocol.TLS) {
             routes = RouteSet.passthrough(port, hosts(source, request, refusals));
         } else {
@@ -342,11 +342,13 @@ final class OfferValidator {
         return (request.listenPort() == null ? " gets the default port " : " asks for port ") + port;
     }
 
-    private static RouteSet tcp(String source, int port, Claims rights, List<String> refusals) {
-        if (rights.allowsRawTcp(port)) {
-            return RouteSet.tcp(port);
+    private static RouteSet whole(
+            String source, int port, ApplicationProtocol protocol, Claims rights, List<String> refusals) {
+        if (rights.allowsWholePort(port)) {
+            return RouteSet.whole(ListenPort.of(port, protocol));
         }
-        refusals.add(source + " offers it as tcp, which answers for any host, and its join token allows only "
+        refusals.add(source + " offers it as " + protocol.label()
+                + ", which answers for any host, and its join token allows only "
                 + listed(rights.domains()) + "; port " + port + " is not opened: "
                 + (rights.namesPorts() ? "use another port than 80 and 443" : "use a token with --ports " + port));
         return RouteSet.NONE;

@@ -14,7 +14,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.BinaryOperator;
-import java.util.function.IntPredicate;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -29,7 +29,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
     private static final int MAX_ROUTES = WireLimits.REPORT_LINES;
 
     /** @param isOpen whether the listener of a port is bound */
-    Placement of(RegisteredMember member, MemberFacts facts, Inquiry inquiry, IntPredicate isOpen) {
+    Placement of(RegisteredMember member, MemberFacts facts, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         long number = inquiry.number();
         Application wanted = inquiry.application();
         String name = intake.name(wanted, facts);
@@ -77,12 +77,13 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             return new Placement(
                     number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
         }
-        if (!isOpen.test(routes.port())) {
+        if (!isOpen.test(routes.listenPort())) {
             return new Placement(
                     number,
                     Placement.State.REFUSED,
                     List.of(),
-                    List.of("the load balancer cannot open port " + routes.port() + "; choose another one with @PORT"));
+                    List.of("the load balancer cannot open port " + routes.listenPort()
+                            + "; choose another one with @PORT"));
         }
         if (!others.isEmpty()) {
             notes.add("it shares its requests with other endpoints of that name; scrimp status lists them");
@@ -113,7 +114,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         String name = intake.name(lease.application(), lease.facts());
         RouteSet routes =
                 intake.examine(lease.id(), lease.application(), lease.facts()).routes();
-        PortUsage port = applications.claims().ports().get(routes.port());
+        PortUsage port = applications.claims().ports().get(routes.listenPort());
         boolean near = routes.kind() != RouteSet.Kind.HTTP
                 || (port != null && port.hasRawClaims())
                 || routes.hosts().stream().anyMatch(host -> host.startsWith("*"))
@@ -134,18 +135,18 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
     }
 
     private String url(RouteSet routes, String host, String path) {
-        PortUsage port = applications.claims().ports().get(routes.port());
+        PortUsage port = applications.claims().ports().get(routes.listenPort());
         return RouteSet.url(routes.kind(), port != null && port.decrypts(), routes.port(), host, path);
     }
 
     /** Names a live application that has one of the routes, and would keep it. */
     private Optional<String> holder(String name, Offer offer) {
         RouteSet routes = offer.routes();
-        boolean wholePort = routes.kind() == RouteSet.Kind.TCP;
+        boolean wholePort = routes.kind().takesWholePort();
         for (String host : wholePort ? applications.claims().hosts().keySet() : routes.hosts()) {
             for (RouteClaim claim : applications.claims().at(host)) {
                 Claimant other = claim.claimant();
-                boolean same = claim.port() == routes.port()
+                boolean same = claim.listenPort().equals(routes.listenPort())
                         && (claim.kind() != routes.kind() || !Collections.disjoint(claim.paths(), routes.paths()));
                 boolean displaced = other.rank().limited() && offer.rights().unlimited();
                 if (same
@@ -154,7 +155,8 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                         && !other.application().equals(name)) {
                     return Optional.of(
                             wholePort
-                                    ? "port " + routes.port() + " is in use by another application; choose another one"
+                                    ? "port " + routes.listenPort()
+                                            + " is in use by another application; choose another one"
                                     : "application " + other.application() + " has " + host
                                             + ClaimTable.common(claim.paths(), routes.paths()).stream()
                                                     .findFirst()

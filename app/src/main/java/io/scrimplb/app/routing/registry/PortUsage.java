@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a listen port is used for: HTTP, TCP or TLS passthrough. The best rank decides. Among equal ranks the port keeps its
+ * What a listen port is used for: HTTP, TCP or TLS passthrough; a UDP port has only one use. The best rank decides. Among equal ranks the port keeps its
  * use while somebody needs it, so a TCP application that waits for the port does not break HTTP applications that came after
  * it and are served. Claims of members with join tokens count only where nobody else claims the port, and only if they are not
  * refused.
@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * rule.
  */
 final class PortUsage {
+    private final ListenPort port;
     private final int number;
     /** Number of claims of each claimant, in order of priority. */
     private final Map<RouteSet.Kind, TreeMap<Claimant, Integer>> byKind = new EnumMap<>(RouteSet.Kind.class);
@@ -31,8 +32,9 @@ final class PortUsage {
     /** The claimant that decided the use; null while nobody needs the port. */
     private @Nullable Claimant holder;
 
-    PortUsage(int number, ClaimPolicy policy) {
-        this.number = number;
+    PortUsage(ListenPort port, ClaimPolicy policy) {
+        this.port = port;
+        this.number = port.number();
         this.policy = policy;
         for (RouteSet.Kind kind : RouteSet.Kind.values()) {
             byKind.put(kind, new TreeMap<>());
@@ -40,7 +42,7 @@ final class PortUsage {
     }
 
     PortUsage copy() {
-        PortUsage copy = new PortUsage(number, policy);
+        PortUsage copy = new PortUsage(port, policy);
         byKind.forEach((kind, claimants) -> copy.claimants(kind).putAll(claimants));
         copy.passedOn.addAll(passedOn);
         copy.use = use;
@@ -54,8 +56,8 @@ final class PortUsage {
                 || !claimants(RouteSet.Kind.PASSTHROUGH).isEmpty();
     }
 
-    int number() {
-        return number;
+    ListenPort port() {
+        return port;
     }
 
     /** Replaces the policy. Call {@link #settle(String, List)} for every host and then {@link #settle()} after it. */
@@ -110,7 +112,7 @@ final class PortUsage {
         RouteSet.Kind best = RouteSet.Kind.HTTP;
         Claimant first = firstOf(best, firsts);
         for (RouteSet.Kind other : RouteSet.Kind.values()) {
-            Claimant candidate = policy.isHttpOnly(number) || other == best ? null : firstOf(other, firsts);
+            Claimant candidate = policy.isHttpOnly(port) || other == best ? null : firstOf(other, firsts);
             if (candidate != null && (first == null || hasPriority(candidate, other, first, best))) {
                 best = other;
                 first = candidate;
@@ -136,7 +138,7 @@ final class PortUsage {
     /** Where HTTP is decrypted, passthrough needs the same kind of port. */
     private @Nullable Claimant firstOf(RouteSet.Kind kind, Map<RouteSet.Kind, Claimant> firsts) {
         Claimant first = firsts.get(kind);
-        if (!policy.tls().terminates(number) || kind == RouteSet.Kind.TCP) {
+        if (!policy.tls().terminates(number) || kind.takesWholePort()) {
             return first;
         }
         if (kind == RouteSet.Kind.PASSTHROUGH) {
@@ -168,9 +170,9 @@ final class PortUsage {
         }
     }
 
-    /** The application that gets all connections to the port, if it is a TCP port. */
-    Optional<String> tcpHolder() {
-        return use == RouteSet.Kind.TCP ? Optional.ofNullable(holder).map(Claimant::application) : Optional.empty();
+    /** The application that gets all that arrives at the port, if one does. */
+    Optional<String> wholeHolder() {
+        return use.takesWholePort() ? Optional.ofNullable(holder).map(Claimant::application) : Optional.empty();
     }
 
     /** Whether the listener speaks TLS, either to decrypt or to read the requested name. */
@@ -187,7 +189,7 @@ final class PortUsage {
         return kind
                 == switch (use) {
                     case HTTP -> passedOn.contains(host) ? RouteSet.Kind.PASSTHROUGH : RouteSet.Kind.HTTP;
-                    case TCP, PASSTHROUGH -> use;
+                    case TCP, UDP, PASSTHROUGH -> use;
                 };
     }
 
@@ -198,24 +200,27 @@ final class PortUsage {
      * @return the end of a sentence
      */
     String obstacle(RouteClaim claim, String host, List<RouteClaim> claims) {
-        RouteSet.Kind present = claim.kind() != RouteSet.Kind.TCP && forwards(RouteSet.Kind.PASSTHROUGH, host)
+        RouteSet.Kind present = !claim.kind().takesWholePort() && forwards(RouteSet.Kind.PASSTHROUGH, host)
                 ? RouteSet.Kind.PASSTHROUGH
                 : use;
         RouteClaim sameHost = ClaimTable.first(claims, number, present);
         Claimant first = sameHost == null ? holder : sameHost.claimant();
-        String port = "port " + number;
+        String called = "port " + port;
         if (first == null) {
-            return port + " is reserved for HTTP; give it a listen-port of its own";
+            return called + " is reserved for HTTP; give it a listen-port of its own";
         }
-        boolean wholePort = claim.kind() == RouteSet.Kind.TCP;
+        boolean wholePort = claim.kind().takesWholePort();
         String application = "application " + first.application();
         return switch (present) {
-            case TCP -> port + " is forwarded as tcp for " + application;
+            case TCP -> called + " is forwarded as tcp for " + application;
+            case UDP -> called + " is used by " + application;
             case PASSTHROUGH ->
-                wholePort ? port + " is used by " + application : application + " gets its TLS connections undecrypted";
+                wholePort
+                        ? called + " is used by " + application
+                        : application + " gets its TLS connections undecrypted";
             case HTTP ->
                 wholePort
-                        ? port + " is an HTTP port in use by " + application
+                        ? called + " is an HTTP port in use by " + application
                         : application + " is served there by HTTP";
         };
     }

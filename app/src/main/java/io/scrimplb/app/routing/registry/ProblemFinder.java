@@ -125,7 +125,7 @@ final class ProblemFinder {
     }
 
     /**
-     * Raw TCP ports without {@code allow}, whose clients reach the application from its own machine. A child reports those of its own
+     * TCP and UDP ports without {@code allow}, whose clients reach the application from its own machine. A child reports those of its own
      * backends.
      *
      * @param auto handles of the backends that have a tunnel but are reached directly. On this machine that has the same effect
@@ -135,9 +135,8 @@ final class ProblemFinder {
         List<Finding> findings = new ArrayList<>();
         for (UpstreamSpec upstream : spec.upstreams()) {
             RegisteredApplication application = applications.get(upstream.name());
-            if (application == null
-                    || application.protocol() != ApplicationProtocol.TCP
-                    || upstream.filters().stream().anyMatch(AllowSpec.class::isInstance)) {
+            if (application == null || upstream.filters().stream().anyMatch(AllowSpec.class::isInstance)) {
+
                 continue;
             }
             for (Offer offer : application.servingOffers()) {
@@ -145,11 +144,13 @@ final class ProblemFinder {
                         .map(InetSocketAddress::getAddress)
                         .anyMatch(at ->
                                 TunnelAddress.is(at) || (at.isLoopbackAddress() && auto.contains(offer.source())));
-                if (local && !offer.isChild() && offer.routes().kind() == RouteSet.Kind.TCP) {
+                if (local && !offer.isChild() && offer.routes().kind().takesWholePort()) {
                     findings.add(new Finding(
                             Subject.application(application.name()),
-                            "port " + offer.routes().port() + " is open to all, and at " + offer.source()
-                                    + " they seem to be local users, whom a database may trust: set the filter allow,"
+                            "port " + offer.routes().listenPort() + " is open to all, and at " + offer.source()
+                                    + " they seem to be local users, whom "
+                                    + (offer.protocol().usesTcp() ? "a database" : "a name server")
+                                    + " may trust: set the filter allow,"
                                     + " to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public",
                             offer.source()));
                 }

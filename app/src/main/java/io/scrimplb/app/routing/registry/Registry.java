@@ -31,7 +31,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -231,7 +230,7 @@ public final class Registry {
      *
      * @param isOpen whether the listener of a port is bound
      */
-    public Optional<Placement> placement(Member member, Inquiry inquiry, IntPredicate isOpen) {
+    public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         RegisteredMember known = members.present(member.id());
         MemberFacts facts = known == null ? null : known.self ? OWN : known.facts;
         if (known == null || facts == null) {

@@ -50,7 +50,7 @@ final class RouteAssignment {
 
     private record ClaimOnHost(String host, RouteClaim claim) {}
 
-    private record PortPath(int port, String path) {}
+    private record PortPath(ListenPort port, String path) {}
 
     private static final class Loss {
         private final String first;
@@ -161,12 +161,12 @@ final class RouteAssignment {
      * that allows all ports. Then HTTP and TLS come before raw TCP, which would take the port from the domains of other tenants.
      */
     private void settlePorts() {
-        Map<Integer, List<RouteClaim>> admitted = new HashMap<>();
+        Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
         claims.hosts()
                 .forEach((host, onHost) -> onHost.stream()
                         .filter(claim -> claim.claimant().rank().limited()
                                 && refusal(host, claim).isEmpty())
-                        .forEach(claim -> admitted.computeIfAbsent(claim.port(), port -> new ArrayList<>())
+                        .forEach(claim -> admitted.computeIfAbsent(claim.listenPort(), port -> new ArrayList<>())
                                 .add(claim)));
         claims.ports().forEach((port, usage) -> {
             List<RouteClaim> onPort = admitted.getOrDefault(port, List.of());
@@ -182,7 +182,7 @@ final class RouteAssignment {
     }
 
     private static int rightToPort(RouteClaim claim) {
-        return !claim.claimant().rights().namesPorts() ? 0 : claim.kind() == RouteSet.Kind.TCP ? 1 : 2;
+        return !claim.claimant().rights().namesPorts() ? 0 : claim.kind().takesWholePort() ? 1 : 2;
     }
 
     private void assign(String host, List<RouteClaim> onHost) {
@@ -205,7 +205,7 @@ final class RouteAssignment {
                             : new RouteClaim(claim.port(), claim.kind(), granted, claim.claimant()));
             if (onHost.size() > 1) {
                 granted.forEach(path -> holders.put(
-                        new PortPath(claim.port(), path), claim.claimant().application()));
+                        new PortPath(claim.listenPort(), path), claim.claimant().application()));
             }
         }
         if (held.size() > 1) {
@@ -284,7 +284,7 @@ final class RouteAssignment {
     private List<String> free(String host, RouteClaim claim, Map<PortPath, String> holders) {
         List<String> free = new ArrayList<>(claim.paths().size());
         for (String path : claim.paths()) {
-            String holder = holders.get(new PortPath(claim.port(), path));
+            String holder = holders.get(new PortPath(claim.listenPort(), path));
             if (holder == null) {
                 free.add(path);
             } else if (!holder.equals(claim.claimant().application())) {
@@ -310,8 +310,8 @@ final class RouteAssignment {
                 }
             }
             case PASSTHROUGH -> passthroughs.add(new PassthroughSpec(listener, host, application));
-            case TCP -> {
-                // See PortUsage.tcpHolder.
+            case TCP, UDP -> {
+                // See PortUsage.wholeHolder.
             }
         }
     }
@@ -363,8 +363,8 @@ final class RouteAssignment {
         if (limitedWait) {
             return Optional.of(JUST_STARTED);
         }
-        if (claim.kind() == RouteSet.Kind.TCP) {
-            // TCP claims are for whole ports, and the first claimant gets the port.
+        if (claim.kind().takesWholePort()) {
+            // The first claimant gets the port.
             return Optional.empty();
         }
         Optional<String> reserved = logins.refusal(host, claim);

@@ -83,7 +83,7 @@ public final class RouteChanges {
                 !changes.toConfirm.isEmpty());
     }
 
-    private void comparePort(int port) {
+    private void comparePort(ListenPort port) {
         Set<String> hosts = new TreeSet<>(oldRoutes.hosts(port));
         hosts.addAll(newRoutes.hosts(port));
         hosts.removeIf(host -> oldRoutes.isSameAt(newRoutes, port, host));
@@ -101,7 +101,7 @@ public final class RouteChanges {
                 && isSame(old.get().application(), next.get().application())) {
             if (!old.get().url().equals(next.get().url())) {
                 add(gains, called(next.get()) + " is served at ", next.get().url(), "");
-                if (old.get().port() == next.get().port()) {
+                if (old.get().port().equals(next.get().port())) {
                     // The port speaks another protocol, and nothing redirects.
                     add(
                             losses,

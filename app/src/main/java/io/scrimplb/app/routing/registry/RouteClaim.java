@@ -9,6 +9,10 @@ import java.util.List;
  * @param paths at least one, without duplicates; only {@code /} where connections are forwarded instead of requests
  */
 record RouteClaim(int port, RouteSet.Kind kind, List<String> paths, Claimant claimant) {
+    ListenPort listenPort() {
+        return kind.at(port);
+    }
+
     /**
      * Routes that an application asks for.
      *

@@ -6,6 +6,7 @@ import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -29,16 +30,18 @@ final class RouteLookup {
      * @param byDefault whether it gets a host only because it answers for all
      * @param byShorterPath whether it gets a path only because it has a shorter one
      */
-    record Target(String application, int port, String url, boolean byDefault, boolean byShorterPath) {}
+    record Target(String application, ListenPort port, String url, boolean byDefault, boolean byShorterPath) {}
 
-    private final Map<Integer, ListenerSpec> listeners = new HashMap<>();
-    private final Map<Integer, Map<String, List<Entry>>> entries = new HashMap<>();
+    private final Map<ListenPort, ListenerSpec> listeners = new HashMap<>();
+    private final Map<ListenPort, Map<String, List<Entry>>> entries = new HashMap<>();
 
     RouteLookup(ProxySpec spec) {
         for (ListenerSpec listener : spec.listeners()) {
-            listeners.put(Integer.valueOf(listener.name()), listener);
+            listeners.put(ListenPort.parse(listener.name()), listener);
             if (listener instanceof TcpListenerSpec tcp) {
                 add(tcp.name(), Claims.ANY_DOMAIN, new Entry(RouteSet.Kind.TCP, ROOT, tcp.upstream(), false));
+            } else if (listener instanceof UdpListenerSpec udp) {
+                add(udp.name(), Claims.ANY_DOMAIN, new Entry(RouteSet.Kind.UDP, ROOT, udp.upstream(), false));
             }
         }
         spec.routes()
@@ -53,38 +56,38 @@ final class RouteLookup {
     }
 
     private void add(String listener, String host, Entry entry) {
-        entries.computeIfAbsent(Integer.valueOf(listener), port -> new HashMap<>())
+        entries.computeIfAbsent(ListenPort.parse(listener), port -> new HashMap<>())
                 .computeIfAbsent(host, first -> new ArrayList<>())
                 .add(entry);
     }
 
-    Set<Integer> ports() {
+    Set<ListenPort> ports() {
         return listeners.keySet();
     }
 
-    Set<String> hosts(int port) {
+    Set<String> hosts(ListenPort port) {
         return entries.getOrDefault(port, Map.of()).keySet();
     }
 
-    private List<Entry> at(int port, String host) {
+    private List<Entry> at(ListenPort port, String host) {
         return entries.getOrDefault(port, Map.of()).getOrDefault(host, List.of());
     }
 
     /** Whether the other spec has the same listener, and the same routes for exactly this host. */
-    boolean isSameAt(RouteLookup other, int port, String host) {
+    boolean isSameAt(RouteLookup other, ListenPort port, String host) {
         return Objects.equals(listeners.get(port), other.listeners.get(port))
                 && at(port, host).equals(other.at(port, host));
     }
 
     /** The paths at which the answer for a host may change: its own, and those of the wildcards above it. */
-    Stream<String> paths(int port, String host) {
+    Stream<String> paths(ListenPort port, String host) {
         return RouteAssignment.covering(host).stream()
                 .flatMap(above -> at(port, above).stream())
                 .flatMap(entry -> entry.paths().stream());
     }
 
     /** Empty if no application answers. */
-    Optional<Target> find(int port, String host, String path) {
+    Optional<Target> find(ListenPort port, String host, String path) {
         HttpListenerSpec http = listeners.get(port) instanceof HttpListenerSpec listener ? listener : null;
         OptionalInt redirect = http == null ? OptionalInt.empty() : http.redirectPort();
         for (String above : RouteAssignment.covering(host)) {
@@ -93,7 +96,7 @@ final class RouteLookup {
                 break;
             }
             if (entry != null) {
-                String url = RouteSet.url(entry.kind(), http != null && http.tls(), port, host, path);
+                String url = RouteSet.url(entry.kind(), http != null && http.tls(), port.number(), host, path);
                 boolean byDefault =
                         entry.kind() == RouteSet.Kind.HTTP && above.equals(Claims.ANY_DOMAIN) && !host.equals(above);
                 return Optional.of(new Target(
@@ -105,7 +108,7 @@ final class RouteLookup {
                         .filter(target -> !target.application().equals(RouteSpec.NOBODY));
             }
         }
-        return redirect.isPresent() ? find(redirect.getAsInt(), host, path) : Optional.empty();
+        return redirect.isPresent() ? find(ListenPort.tcp(redirect.getAsInt()), host, path) : Optional.empty();
     }
 
     private static @Nullable Entry longest(List<Entry> ofHost, String path) {

@@ -22,10 +22,20 @@ final class RouteSet {
         /** All connections to a port. */
         TCP,
         /** TLS connections by the requested name, without decrypting them. */
-        PASSTHROUGH
+        PASSTHROUGH,
+        /** All datagrams to a port. */
+        UDP;
+
+        boolean takesWholePort() {
+            return this == TCP || this == UDP;
+        }
+
+        ListenPort at(int number) {
+            return new ListenPort(number, this == UDP);
+        }
     }
 
-    /** The only host of {@link Kind#TCP} routes. */
+    /** The only host of routes that take a whole port. */
     static final String NO_HOST = "";
 
     private static final List<String> ROOT = List.of("/");
@@ -54,8 +64,8 @@ final class RouteSet {
         return hosts.isEmpty() || paths.isEmpty() ? NONE : new RouteSet(Kind.HTTP, port, hosts, paths);
     }
 
-    static RouteSet tcp(int port) {
-        return new RouteSet(Kind.TCP, port, Set.of(NO_HOST), ROOT);
+    static RouteSet whole(ListenPort port) {
+        return new RouteSet(port.udp() ? Kind.UDP : Kind.TCP, port.number(), Set.of(NO_HOST), ROOT);
     }
 
     /** @param hosts lower case or {@code *.example.com} */
@@ -69,6 +79,10 @@ final class RouteSet {
 
     int port() {
         return port;
+    }
+
+    ListenPort listenPort() {
+        return kind.at(port);
     }
 
     /** In the order of the announcement. */
@@ -106,8 +120,8 @@ final class RouteSet {
 
     /** Whether a join token allows all of them. */
     boolean isAllowedBy(Claims rights) {
-        return kind == Kind.TCP
-                ? rights.allowsRawTcp(port)
+        return kind.takesWholePort()
+                ? rights.allowsWholePort(port)
                 : isEmpty() || (rights.allowsPort(port) && hosts.stream().allMatch(rights::allowsDomain));
     }
 
@@ -116,6 +130,7 @@ final class RouteSet {
         return switch (kind) {
             case HTTP -> ":" + port + " " + host + path;
             case TCP -> ":" + port + " tcp";
+            case UDP -> ":" + port + " udp";
             case PASSTHROUGH -> ":" + port + " " + host + " tls";
         };
     }
@@ -124,6 +139,7 @@ final class RouteSet {
     static String url(Kind kind, boolean tls, int port, String host, String path) {
         return switch (kind) {
             case TCP -> "tcp://*:" + port;
+            case UDP -> "udp://*:" + port;
             case PASSTHROUGH -> "tls://" + host + ":" + port;
             case HTTP -> (tls ? "https://" : "http://") + host + (port == (tls ? 443 : 80) ? "" : ":" + port) + path;
         };

@@ -34,12 +34,12 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
     }
 
     /** By application; applications without routes are missing. */
-    static Map<String, RouteTexts> of(RouteAssignment assignment, Map<Integer, PortUsage> ports) {
+    static Map<String, RouteTexts> of(RouteAssignment assignment, Map<ListenPort, PortUsage> ports) {
         Map<String, List<String>> connections = new HashMap<>();
-        ports.forEach((port, usage) -> usage.tcpHolder()
+        ports.forEach((port, usage) -> usage.wholeHolder()
                 .ifPresent(holder -> connections
                         .computeIfAbsent(holder, name -> new ArrayList<>())
-                        .add(RouteSet.text(RouteSet.Kind.TCP, port, RouteSet.NO_HOST, "/"))));
+                        .add(RouteSet.text(RouteSet.whole(port).kind(), port.number(), RouteSet.NO_HOST, "/"))));
         for (PassthroughSpec passed : assignment.passthroughs()) {
             connections
                     .computeIfAbsent(passed.upstream(), name -> new ArrayList<>())

@@ -169,7 +169,7 @@ final class RoutingTable {
         }
         followAwayBackends(findings, now);
         RouteAssignment assignment = RouteAssignment.of(applications.claims(), policy, limitedWait);
-        Map<Integer, PortUsage> ports = applications.claims().ports();
+        Map<ListenPort, PortUsage> ports = applications.claims().ports();
         decisions = OperatorDecisions.of(policy.shared(), members, now);
         ProxySpec next = new SpecDerivation(policy, decisions, addresses)
                 .derive(

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param port where its clients reach it here
  * @param askedPort the port that it asked for; null if it takes the default of each load balancer
- * @param routes path prefixes by host, as far as it has got them at that port. Empty for TCP
+ * @param routes path prefixes by host, as far as it has got them at that port. Empty for TCP and UDP
  * @param onOtherPorts whether some members ask for another port
  * @param tenant what the token of a tenant that serves it allows; null if only the operator's machines do
  * @param versions those that serve here first. Without versions that were rolled back here

@@ -8,6 +8,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,7 +30,7 @@ final class ServedApplications {
     private final ApplicationDefaults defaults;
     private final OperatorDecisions decisions;
 
-    /** Routes by application, listener and host. A TCP listener has no hosts. */
+    /** Routes by application, listener and host. A TCP or UDP listener has no hosts. */
     private final Map<String, Map<String, Map<String, Set<String>>>> routes = new HashMap<>();
 
     private ServedApplications(ProxySpec spec, ApplicationDefaults defaults, OperatorDecisions decisions) {
@@ -40,6 +41,8 @@ final class ServedApplications {
         for (ListenerSpec listener : spec.listeners()) {
             if (listener instanceof TcpListenerSpec tcp) {
                 hosts(tcp.upstream(), tcp.name());
+            } else if (listener instanceof UdpListenerSpec udp) {
+                hosts(udp.upstream(), udp.name());
             }
         }
     }
@@ -86,7 +89,7 @@ final class ServedApplications {
         serving.removeIf(offer -> !offer.answers());
         List<Offer> trusted = application.mostTrusted();
         Predicate<Offer> routed = offer -> !offer.routes().isEmpty()
-                && byListener.containsKey(Integer.toString(offer.routes().port()));
+                && byListener.containsKey(offer.routes().listenPort().toString());
         if (serving.isEmpty() || trusted.isEmpty()) {
             return Optional.empty();
         }
@@ -100,7 +103,7 @@ final class ServedApplications {
                             first.protocol(),
                             port,
                             first.terms().listenPort(),
-                            byListener.getOrDefault(Integer.toString(port), Map.of()),
+                            byListener.getOrDefault(first.routes().listenPort().toString(), Map.of()),
                             serving.stream()
                                     .filter(routed)
                                     .anyMatch(offer -> offer.routes().port() != port),

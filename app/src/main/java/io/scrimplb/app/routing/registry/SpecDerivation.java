@@ -33,6 +33,7 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -83,22 +84,29 @@ final class SpecDerivation {
      */
     ProxySpec derive(
             RouteAssignment assignment,
-            Map<Integer, PortUsage> ports,
+            Map<ListenPort, PortUsage> ports,
             Map<String, RegisteredApplication> applications,
             Set<String> suspected,
             Set<String> leaving,
             TlsMaterial material,
             List<ProblemFinder.Finding> findings) {
-        SortedMap<Integer, ListenerSpec> listeners = new TreeMap<>();
+        SortedMap<ListenPort, ListenerSpec> listeners = new TreeMap<>();
         List<RouteSpec> routes = new ArrayList<>();
         Map<String, Set<String>> used = new TreeMap<>();
         ListenerTlsPolicy tls = policy.claims().tls();
         RegistryPolicy.Forwarding forwarding = policy.forwarding();
         int defaultPort = policy.claims().defaultListenPort();
-        listeners.put(defaultPort, httpListener(defaultPort, tls.terminates(defaultPort)));
-        tls.redirectPort().stream().filter(tls::redirects).forEach(port -> listeners.put(port, redirect(port)));
-        ports.forEach((port, usage) -> usage.tcpHolder().ifPresent(holder -> {
-            listeners.put(port, new TcpListenerSpec(Integer.toString(port), bindAddress(port), holder));
+        listeners.put(ListenPort.tcp(defaultPort), httpListener(defaultPort, tls.terminates(defaultPort)));
+        tls.redirectPort().stream()
+                .filter(tls::redirects)
+                .forEach(port -> listeners.put(ListenPort.tcp(port), redirect(port)));
+        ports.forEach((port, usage) -> usage.wholeHolder().ifPresent(holder -> {
+            InetSocketAddress at = bindAddress(port.number());
+            listeners.put(
+                    port,
+                    port.udp()
+                            ? new UdpListenerSpec(port.toString(), at, holder)
+                            : new TcpListenerSpec(port.toString(), at, holder));
             used.computeIfAbsent(holder, name -> new HashSet<>());
         }));
         assignment.routesByPort().forEach((port, ofPort) -> {
@@ -163,12 +171,12 @@ final class SpecDerivation {
         }
     }
 
-    private void open(int port, Map<Integer, PortUsage> ports, Map<Integer, ListenerSpec> listeners) {
+    private void open(int port, Map<ListenPort, PortUsage> ports, Map<ListenPort, ListenerSpec> listeners) {
         if (!policy.claims().tls().redirects(port)) {
             listeners.computeIfAbsent(
-                    port,
-                    number -> httpListener(
-                            number, Objects.requireNonNull(ports.get(number)).speaksTls()));
+                    ListenPort.tcp(port),
+                    tcp -> httpListener(
+                            port, Objects.requireNonNull(ports.get(tcp)).speaksTls()));
         }
     }
 
@@ -241,10 +249,10 @@ final class SpecDerivation {
             Set<String> hosts,
             Set<String> suspected,
             Set<String> leaving,
-            Map<Integer, ListenerSpec> listeners,
+            Map<ListenPort, ListenerSpec> listeners,
             List<ProblemFinder.Finding> findings) {
         ApplicationProtocol protocol = Objects.requireNonNullElse(application.protocol(), ApplicationProtocol.HTTP);
-        boolean http = protocol != ApplicationProtocol.TCP && protocol != ApplicationProtocol.TLS;
+        boolean http = protocol.isHttp();
         Optional<MaintenanceSpec> maintenance = decisions.maintenance(application.name());
         List<EndpointSpec> endpoints = new ArrayList<>();
         List<Offer> serving = application.servingOffers();
@@ -284,7 +292,7 @@ final class SpecDerivation {
                     .filter(own -> settings.health().check().isEmpty()
                             || application.mostTrusted().contains(offer));
             for (InetSocketAddress endpoint : offer.endpoints()) {
-                ListenerSpec listener = listeners.get(endpoint.getPort());
+                ListenerSpec listener = listeners.get(ListenPort.of(endpoint.getPort(), protocol));
                 if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
                     // A request would loop until all connections are taken.
                     findings.add(new ProblemFinder.Finding(
@@ -327,8 +335,8 @@ final class SpecDerivation {
             // Undecrypted TLS keeps "auth" too, or a tenant could skip it by changing the protocol of its site.
             // The proxy refuses to serve one that has other filters left.
             policy.claims().defaults().settings().filters().stream()
-                    .filter(common -> !common.judgesConnections()
-                            || (protocol == ApplicationProtocol.TCP && AuthSpec.isAuth(common)))
+                    .filter(common ->
+                            !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
                     .forEach(filters::remove);
         }
         terms.hsts().ifPresent(filters::add);
@@ -358,8 +366,8 @@ final class SpecDerivation {
         return filter instanceof RateLimitSpec limit ? limit.of(application.tenant()) : filter;
     }
 
-    private static SiteSpec site(RouteSet routes, Map<Integer, ListenerSpec> listeners) {
-        boolean secure = listeners.get(routes.port()) instanceof HttpListenerSpec http && http.tls();
+    private static SiteSpec site(RouteSet routes, Map<ListenPort, ListenerSpec> listeners) {
+        boolean secure = listeners.get(routes.listenPort()) instanceof HttpListenerSpec http && http.tls();
         return new SiteSpec(checkedHost(routes.hosts()), routes.port(), secure);
     }
 
@@ -398,12 +406,12 @@ final class SpecDerivation {
         return needed ? wanted.with(CONNECT) : wanted;
     }
 
-    /** Applications that do not speak HTTP with the load balancer get checks without a request. */
+    /** Applications that do not speak HTTP with the load balancer get checks without a request, and those by UDP get none. */
     static HealthSpec health(HealthSpec wanted, ApplicationProtocol protocol) {
-        boolean http = protocol != ApplicationProtocol.TCP && protocol != ApplicationProtocol.TLS;
         return wanted.with(wanted.check()
+                .filter(check -> protocol.usesTcp())
                 .map(check -> new HealthCheckSpec(
-                        http ? check.path() : Optional.empty(),
+                        check.path().filter(path -> protocol.isHttp()),
                         check.host(),
                         check.expected(),
                         check.interval(),

@@ -279,7 +279,7 @@ class RegistryTokenTest {
                             .as("seed %d step %d: %s of %s", seed, step, endpoint.member(), upstream.name())
                             .allMatch(place -> limits.get(endpoint.member()).allowsPort(place.getKey())
                                     && (place.getValue().isEmpty()
-                                            ? limits.get(endpoint.member()).allowsRawTcp(place.getKey())
+                                            ? limits.get(endpoint.member()).allowsWholePort(place.getKey())
                                             : limits.get(endpoint.member()).allowsDomain(place.getValue())));
                 }
             }

@@ -1,0 +1,33 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.membership.ApplicationProtocol;
+
+/** A port for clients. A TCP port and a UDP port with the same number are two ports. TCP sorts first. */
+public record ListenPort(int number, boolean udp) implements Comparable<ListenPort> {
+    private static final String UDP = "/udp";
+
+    public static ListenPort tcp(int number) {
+        return new ListenPort(number, false);
+    }
+
+    public static ListenPort of(int number, ApplicationProtocol protocol) {
+        return new ListenPort(number, !protocol.usesTcp());
+    }
+
+    /** @param listener as {@link #toString} writes it */
+    public static ListenPort parse(String listener) {
+        boolean udp = listener.endsWith(UDP);
+        return new ListenPort(Integer.parseInt(listener, 0, listener.length() - (udp ? UDP.length() : 0), 10), udp);
+    }
+
+    @Override
+    public int compareTo(ListenPort other) {
+        return number != other.number ? Integer.compare(number, other.number) : Boolean.compare(udp, other.udp);
+    }
+
+    /** The name of its listener, such as {@code 443} or {@code 51820/udp}. */
+    @Override
+    public String toString() {
+        return udp ? number + UDP : Integer.toString(number);
+    }
+}
