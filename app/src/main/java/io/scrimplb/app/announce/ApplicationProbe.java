@@ -6,6 +6,7 @@ import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.PortUnreachableException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.HashSet;
@@ -23,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Connects to each offered application where its requests will arrive, and logs a warning if it does not answer. An application sees one
- * connection for each announcement. Thread-safe.
+ * connection for each announcement. For a UDP port it asks the kernel instead. Thread-safe.
  */
 final class ApplicationProbe implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ApplicationProbe.class);
@@ -100,7 +101,9 @@ final class ApplicationProbe implements AutoCloseable {
     /** Asks the kernel, so that the application sees no connection. */
     private boolean hasLeft(Application application) {
         return mayMove(application)
-                && SocketTable.listeners(Objects.requireNonNull(places.get(application)))
+                && SocketTable.listeners(
+                                Objects.requireNonNull(places.get(application)),
+                                !application.protocol().usesTcp())
                         .isEmpty();
     }
 
@@ -118,8 +121,8 @@ final class ApplicationProbe implements AutoCloseable {
         }
         String reason = null;
         for (InetSocketAddress address : tried) {
-            try (Socket socket = new Socket()) {
-                socket.connect(address, CONNECT_MILLIS);
+            try {
+                reach(application, address);
                 reported.remove(place(application));
                 places.put(application, address);
                 return true;
@@ -139,6 +142,16 @@ final class ApplicationProbe implements AutoCloseable {
         }
         places.merge(application, tried.get(0), (last, usual) -> tried.contains(last) ? last : usual);
         return tried.size() == 1;
+    }
+
+    private static void reach(Application application, InetSocketAddress address) throws IOException {
+        if (application.protocol().usesTcp()) {
+            try (Socket socket = new Socket()) {
+                socket.connect(address, CONNECT_MILLIS);
+            }
+        } else if (SocketTable.isUdpPortClosed(address)) {
+            throw new PortUnreachableException("no program has this UDP port");
+        }
     }
 
     @Override

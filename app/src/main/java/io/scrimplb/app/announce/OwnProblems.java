@@ -36,13 +36,13 @@ final class OwnProblems implements Feature, MembershipEvents {
     private final Announcer.Audience audience;
     private final ApplicationAddresses addresses;
     private final LocalApplications local;
-    private final PortWatch<List<InetSocketAddress>> ports = new PortWatch<>(all -> all, false);
+    private final PortWatch<PortWatch.Place> ports = new PortWatch<>(all -> all, false);
     private volatile List<MemberProblems.Entry> silent = List.of();
     private volatile boolean viewChanged;
 
     // Only for the thread of the checks.
     private @Nullable Announcement followed;
-    private Map<Application, List<InetSocketAddress>> places = Map.of();
+    private Map<Application, PortWatch.Place> places = Map.of();
     private int watched;
     private MemberProblems sent = MemberProblems.NONE;
 
@@ -132,16 +132,16 @@ final class OwnProblems implements Feature, MembershipEvents {
     }
 
     /** An advertised address may be that of a NAT, which does not lead back from here. So any socket of this machine counts then. */
-    private List<InetSocketAddress> placesOf(Application application) {
+    private PortWatch.Place placesOf(Application application) {
         List<InetSocketAddress> all = new ArrayList<>(addresses.of(application));
         if (application.host() == null && all.stream().noneMatch(one -> PortWatch.isLocal(one.getAddress()))) {
             all.add(new InetSocketAddress(application.applicationPort()));
         }
-        return all;
+        return new PortWatch.Place(all, !application.protocol().usesTcp());
     }
 
     private List<MemberProblems.Entry> look() {
-        Map<Application, List<InetSocketAddress>> expected = new LinkedHashMap<>();
+        Map<Application, PortWatch.Place> expected = new LinkedHashMap<>();
         places.forEach((application, at) -> {
             if (!announcer.mayBeStopped(application)) {
                 expected.put(application, at);
@@ -158,7 +158,7 @@ final class OwnProblems implements Feature, MembershipEvents {
                         application.name(),
                         application.endpointName(),
                         true,
-                        EndpointProblems.cause(silence, at.get(0), application.host() == null)));
+                        EndpointProblems.cause(silence, at.addresses().get(0), application.host() == null)));
             }
         });
         return found;

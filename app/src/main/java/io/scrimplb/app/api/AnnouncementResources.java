@@ -222,7 +222,10 @@ public final class AnnouncementResources {
                 .forEach(problems::add);
         List<String> urls =
                 routes.stream().filter(ServedRoute::open).map(ServedRoute::url).toList();
-        boolean answers = lease.failure().isEmpty() && lease.answered().isPresent();
+        // Nothing checks a UDP port.
+        boolean answers = lease.failure().isEmpty()
+                && (lease.answered().isPresent()
+                        || !lease.application().protocol().usesTcp());
         String message;
         if (urls.isEmpty()) {
             message = "not served: "

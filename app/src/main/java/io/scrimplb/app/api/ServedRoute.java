@@ -1,6 +1,7 @@
 package io.scrimplb.app.api;
 
 import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -9,7 +10,7 @@ import java.util.stream.Collectors;
  * A route as clients use it.
  *
  * @param url such as {@code https://shop.example.com/cart}; {@code *} stands for any host name
- * @param port of the listener
+ * @param port the name of the listener
  * @param open whether the listener accepts connections
  */
 record ServedRoute(String url, String port, boolean open) {
@@ -24,10 +25,11 @@ record ServedRoute(String url, String port, boolean open) {
         int space = route.indexOf(' ');
         String port = route.substring(1, space);
         String target = route.substring(space + 1);
-        ListenerStatus listener = listeners.get(port);
+        String name = new ListenPort(Integer.parseInt(port), target.equals("udp")).toString();
+        ListenerStatus listener = listeners.get(name);
         boolean open = listener != null && listener.bound();
-        if (target.equals("tcp")) {
-            return new ServedRoute("tcp://*:" + port, port, open);
+        if (target.equals("tcp") || target.equals("udp")) {
+            return new ServedRoute(target + "://*:" + port, name, open);
         }
         if (target.endsWith(" tls")) {
             return new ServedRoute("tls://" + target.substring(0, target.indexOf(' ')) + ":" + port, port, open);

@@ -15,7 +15,7 @@ import picocli.CommandLine.Model.OptionSpec;
 final class ConfigFlags {
     static final String APPLICATION = "NAME=TARGET[,DOMAIN[/PATH]]...";
     static final String TARGET =
-            "TARGET is a port of this machine, HOST:PORT, a directory that begins with / or ./, or unix:PATH. Add /tcp, /https, /h2c or /tls after a port for another protocol than http, and @PORT to choose the port that clients use at the load balancer";
+            "TARGET is a port of this machine, HOST:PORT, a directory that begins with / or ./, or unix:PATH. Add /tcp, /udp, /https, /h2c or /tls after a port for another protocol than http, and @PORT to choose the port that clients use at the load balancer";
 
     private final CommandSpec command;
     private final OptionSpec file;

@@ -41,7 +41,7 @@ final class ExplainCommand implements Callable<Integer> {
                 .paramLabel("URL")
                 .type(String.class)
                 .arity("1")
-                .description("http://, https:// or tcp://. Without it, http:// is meant")
+                .description("http://, https://, tcp:// or udp://. Without it, http:// is meant")
                 .build();
         this.method = OptionSpec.builder("-X", "--method")
                 .paramLabel("METHOD")

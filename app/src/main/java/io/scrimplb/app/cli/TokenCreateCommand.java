@@ -92,7 +92,7 @@ final class TokenCreateCommand implements Callable<Integer> {
                         spec,
                         "--ports",
                         "PORT[,...]",
-                        "Listen ports that may be used with it, such as 443,8000-8999. Naming a port allows raw TCP there. Default: all that the load balancer"
+                        "Listen ports that may be used with it, such as 443,8000-8999. Naming a port allows raw TCP and UDP there. Default: all that the load balancer"
                                 + " allows",
                         TokenFlags::ports));
         limits.put(

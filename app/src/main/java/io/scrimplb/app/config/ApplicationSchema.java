@@ -36,7 +36,7 @@ final class ApplicationSchema {
             "listen-port",
             NetworkTypes.PORT,
             "Port on which clients reach the application at the load balancer. Default: its https port if"
-                    + " there are certificates, else its http port. Required for protocol tcp.");
+                    + " there are certificates, else its http port. Required for protocol tcp and udp.");
     static final Key<Integer> APPLICATION_PORT = Key.of(
                     "application-port",
                     NetworkTypes.PORT,
@@ -48,7 +48,7 @@ final class ApplicationSchema {
                     "protocol",
                     PROTOCOL_NAME,
                     "Protocol that the application speaks. h2c is HTTP/2 in clear text. tls passes TLS connections"
-                            + " on without decrypting them.")
+                            + " on without decrypting them. For udp, see [UDP](udp.md).")
             .defaultsTo("http");
     static final Key<List<String>> DOMAINS = Key.of(
                     "domains",
@@ -128,11 +128,19 @@ final class ApplicationSchema {
             HSTS,
             RESOURCES);
 
-    /** Keys that need requests, which tcp and tls do not have. */
+    /** Keys that need requests, which tcp, tls and udp do not have. */
     static final List<Key<?>> HTTP_ONLY = Stream.concat(
                     Stream.of(HSTS),
                     SettingsSchema.OWN.stream()
                             .filter(key -> SettingsSchema.names(Setting.Trait.NEEDS_HTTP)
+                                    .contains(key.name())))
+            .toList();
+
+    /** Further keys that udp cannot have. */
+    static final List<Key<?>> NOT_FOR_UDP = Stream.concat(
+                    Stream.of(PROXY_PROTOCOL, SleepSchema.SLEEP_AFTER),
+                    SettingsSchema.OWN.stream()
+                            .filter(key -> SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS)
                                     .contains(key.name())))
             .toList();
 

@@ -17,6 +17,7 @@ import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.seed.address.PrivateAddresses;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,8 +27,6 @@ import java.util.Optional;
 final class ConfigChecks {
     /** Entries in one list of filters. */
     private static final int MAX_FILTERS = 32;
-
-    private static final String NEEDS_HTTP = "works only with HTTP, not with protocol tcp or tls; remove it";
 
     private final ProblemList problems;
 
@@ -99,13 +98,15 @@ final class ConfigChecks {
     }
 
     private void checkApplication(Values application) {
-        boolean tcp = application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol::takesWholePort);
-        boolean tls = application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol.TLS::equals);
-        if (tcp && !application.has(ApplicationSchema.LISTEN_PORT)) {
+        ApplicationProtocol protocol =
+                application.find(ApplicationSchema.PROTOCOL).orElse(ApplicationProtocol.HTTP);
+        boolean tls = protocol == ApplicationProtocol.TLS;
+        if (protocol.takesWholePort() && !application.has(ApplicationSchema.LISTEN_PORT)) {
             problems.add(
                     application.origin(ApplicationSchema.PROTOCOL),
                     application.path(ApplicationSchema.LISTEN_PORT),
-                    "is required with protocol tcp, because only the port tells TCP applications apart");
+                    "is required with protocol " + protocol.label() + ", because only the port tells " + protocol
+                            + " applications apart");
         }
         if (tls && application.is(ApplicationSchema.DOMAINS, List::isEmpty)) {
             problems.add(
@@ -115,23 +116,28 @@ final class ConfigChecks {
                             + " apart");
         }
         if (application.has(ApplicationSchema.BACKEND_TLS)
-                && application.is(ApplicationSchema.PROTOCOL, protocol -> protocol != ApplicationProtocol.HTTPS)) {
+                && application.is(ApplicationSchema.PROTOCOL, named -> named != ApplicationProtocol.HTTPS)) {
             problems.add(
                     application,
                     ApplicationSchema.BACKEND_TLS,
                     "works only with protocol https; set protocol to https, or remove it");
         }
-        if (tcp || tls) {
+        if (!protocol.usesTcp()) {
+            checkUdp(application);
+        }
+        if (!protocol.isHttp()) {
+            String needsHttp = "works only with HTTP, not with protocol " + (protocol.usesTcp() ? "tcp or tls" : "udp")
+                    + "; remove it";
             ApplicationSchema.HTTP_ONLY.stream()
                     .filter(key -> application.has(key) && !key.equals(SettingsSchema.OWN_FILTERS))
-                    .forEach(key -> problems.add(application, key, NEEDS_HTTP));
+                    .forEach(key -> problems.add(application, key, needsHttp));
             for (Values entry : application.find(SettingsSchema.OWN_FILTERS).orElse(List.of())) {
                 FilterSchema.HTTP_KINDS.stream()
                         .filter(entry::has)
-                        .forEach(kind -> problems.add(entry, kind, NEEDS_HTTP));
+                        .forEach(kind -> problems.add(entry, kind, needsHttp));
                 ConditionSchema.beyondConnections(entry, tls)
                         .forEach(key -> problems.add(
-                                entry.origin(), entry.path(), "a condition on " + key.name() + " " + NEEDS_HTTP));
+                                entry.origin(), entry.path(), "a condition on " + key.name() + " " + needsHttp));
             }
         }
         if (application.is(RolloutSchema.COMPATIBLE_WITH, ranges -> ranges.size() > WireLimits.COMPATIBLE_WITH)) {
@@ -147,6 +153,19 @@ final class ConfigChecks {
                         options, ApplicationSchema.INSECURE, "cannot be true together with ca; remove one of the two");
             }
         });
+    }
+
+    private void checkUdp(Values application) {
+        List<Key<?>> misfits = new ArrayList<>(ApplicationSchema.NOT_FOR_UDP);
+        if (application.is(ApplicationSchema.DOMAINS, domains -> !domains.isEmpty())) {
+            misfits.add(ApplicationSchema.DOMAINS);
+        }
+        if (application.is(ApplicationSchema.PATHS, paths -> !List.of("/").containsAll(paths))) {
+            misfits.add(ApplicationSchema.PATHS);
+        }
+        misfits.stream()
+                .filter(application::has)
+                .forEach(key -> problems.add(application, key, "does not work with protocol udp; remove it"));
     }
 
     /** Load balancers refuse an announcement with longer settings. Those of static-backends are not announced. */

@@ -129,7 +129,7 @@ public final class FilterSchema {
     static final Key<List<List<AddressRange>>> ALLOW = Key.of(
                     "allow",
                     new ListType<>("networks", ProxyNetworks.TYPE),
-                    "Networks and addresses of the clients that may use the application, or private. Others get 403; with protocol tcp or tls their connections are closed.")
+                    "Networks and addresses of the clients that may use the application, or private. Others get 403; with protocol tcp or tls their connections are closed, with udp their datagrams are dropped.")
             .protective();
     static final Key<List<List<AddressRange>>> DENY = Key.of(
                     "deny",

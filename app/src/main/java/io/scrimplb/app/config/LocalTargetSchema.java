@@ -142,6 +142,14 @@ final class LocalTargetSchema {
                         ADDRESS, all -> all.isEmpty() || Set.copyOf(all).size() < all.size())) {
             problems.add(application, ADDRESS, "must have at least one address, and none twice");
         }
+        boolean unix = application.find(SOCKET).isPresent()
+                || application.is(ADDRESS, all -> all.stream().anyMatch(UnixDomainSocketAddress.class::isInstance));
+        if (unix && application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol.UDP::equals)) {
+            problems.add(
+                    application,
+                    application.has(SOCKET) ? SOCKET : ADDRESS,
+                    "is a Unix socket, which does not work with protocol udp; use a port");
+        }
         if (application.has(FILES)) {
             if (application.is(ApplicationSchema.PROTOCOL, protocol -> protocol != ApplicationProtocol.HTTP)) {
                 problems.add(application, ApplicationSchema.PROTOCOL, "must be http with files; remove it");

@@ -27,6 +27,8 @@ record Setting(
     enum Trait {
         /** An application without requests cannot have it. */
         NEEDS_HTTP,
+        /** An application with the protocol udp cannot have it. */
+        NEEDS_CONNECTIONS,
         /** It stays at the load balancer next to the application, and is not announced to its parents. */
         NOT_FOR_PARENTS,
         /** Only an application can set it. The load balancer has a key of its own for the default. */

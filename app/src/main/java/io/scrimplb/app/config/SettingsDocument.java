@@ -50,4 +50,11 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
                         .anyMatch(name -> !name.equals(SettingsSchema.FILTERS.name())
                                 && written.entries().containsKey(name));
     }
+
+    /** The names of the keys that an application with the protocol udp cannot have, beside those that need HTTP. */
+    public List<String> notForUdp() {
+        return SettingsSchema.names(Setting.Trait.NEEDS_CONNECTIONS).stream()
+                .filter(written.entries()::containsKey)
+                .toList();
+    }
 }

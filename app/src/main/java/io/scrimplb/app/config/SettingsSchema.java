@@ -102,7 +102,7 @@ final class SettingsSchema {
             "health",
             ObjectType.optional(
                     HEALTH_PATH, HEALTH_HOST, HEALTH_STATUS, HEALTH_INTERVAL, HEALTH_TIMEOUT, HEALTH_UP, HEALTH_DOWN),
-            "Regular checks of every endpoint. {} only connects, every 5 seconds.");
+            "Regular checks of every endpoint. {} only connects, every 5 seconds. Not for protocol udp.");
     static final Key<Integer> MAX_EJECTED = Key.of(
                     "max-ejected",
                     ScalarTypes.PERCENT,
@@ -169,22 +169,26 @@ final class SettingsSchema {
     /** All settings, in the order of the reference page. */
     static final List<Setting> ALL = List.of(
             Setting.of(BalanceSchema.BALANCE, ApplicationSettings::balance),
-            Setting.of(BalanceSchema.STICKY, all -> all.balance() instanceof BalancePolicy.Sticky),
+            Setting.of(
+                    BalanceSchema.STICKY,
+                    all -> all.balance() instanceof BalancePolicy.Sticky,
+                    Trait.NEEDS_CONNECTIONS),
             Setting.of(
                     CookieSchema.STICKY_COOKIE,
-                    all -> all.balance() instanceof BalancePolicy.Sticky sticky ? sticky.cookie() : CookieSpec.DEFAULT),
+                    all -> all.balance() instanceof BalancePolicy.Sticky sticky ? sticky.cookie() : CookieSpec.DEFAULT,
+                    Trait.NEEDS_CONNECTIONS),
             Setting.of(RolloutSchema.ROLLOUT, ApplicationSettings::rollout).withOwnKey(RolloutSchema.OWN_ROLLOUT),
             // Only the load balancer next to the endpoints can check them.
-            Setting.of(HEALTH, all -> all.health().check(), Trait.NOT_FOR_PARENTS),
+            Setting.of(HEALTH, all -> all.health().check(), Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
             Setting.of(MAX_EJECTED, all -> all.health().maxEjectedPercent()),
-            Setting.of(RETRY_TIMEOUT, all -> all.health().retryTimeout()),
+            Setting.of(RETRY_TIMEOUT, all -> all.health().retryTimeout(), Trait.NEEDS_CONNECTIONS),
             Setting.of(TimeoutSchema.OWN_TIMEOUTS, all -> all.health().timeouts(), Trait.NO_DEFAULT)
                     .withOwnKey(TimeoutSchema.OWN_TIMEOUTS),
-            Setting.of(ALWAYS_REUSE, all -> all.health().alwaysReuse(), Trait.NOT_FOR_PARENTS),
+            Setting.of(ALWAYS_REUSE, all -> all.health().alwaysReuse(), Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
             Setting.of(SLOW_START, all -> all.health().slowStart()),
             Setting.of(MAX_IN_FLIGHT, all -> all.queue().maxInFlight()),
-            Setting.of(QUEUE_SIZE, all -> all.queue().maxWaiting()),
-            Setting.of(QUEUE_TIMEOUT, all -> all.queue().maxWait()),
+            Setting.of(QUEUE_SIZE, all -> all.queue().maxWaiting(), Trait.NEEDS_CONNECTIONS),
+            Setting.of(QUEUE_TIMEOUT, all -> all.queue().maxWait(), Trait.NEEDS_CONNECTIONS),
             Setting.filter(
                     FilterSchema.RATE_LIMIT,
                     Phase.LIMIT,

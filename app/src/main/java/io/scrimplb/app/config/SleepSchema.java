@@ -9,6 +9,7 @@ import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.app.config.schema.ValueType.ListType;
 import io.scrimplb.app.config.schema.ValueType.ScalarType;
 import io.scrimplb.app.config.schema.Values;
+import io.scrimplb.membership.ApplicationProtocol;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -53,6 +54,7 @@ final class SleepSchema {
     /** A container needs no unit, and cannot have one. */
     static void check(Values application, ProblemList problems) {
         if (application.has(SLEEP_AFTER)
+                && application.is(ApplicationSchema.PROTOCOL, ApplicationProtocol::usesTcp)
                 && !application.has(UNIT)
                 && !(application.origin() instanceof ValueOrigin.Container)) {
             problems.add(

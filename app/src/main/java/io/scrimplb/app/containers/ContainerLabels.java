@@ -41,6 +41,7 @@ record ContainerLabels(
     private static final int MAX_PROBLEMS = 5;
 
     private static final String NAME = "name";
+    private static final String UDP_PORT = "/udp";
     private static final Set<String> DOMAINS = Set.of("domains", "domain");
     private static final Set<String> PORT = Set.of("port", "application-port");
     private static final Set<String> ROUTES = Set.of("domains", "domain", "paths", "listen-port");
@@ -109,10 +110,19 @@ record ContainerLabels(
 
     private static Labelled application(Container container, Map<String, String> written) throws ConfigException {
         Map<String, String> labels = new HashMap<>(written);
-        boolean portKnown = has(labels, PORT) || container.exposed().size() == 1;
+        for (String key : PORT) {
+            String port = labels.getOrDefault(key, "");
+            // As in docker run -p.
+            if (port.endsWith(UDP_PORT)
+                    && labels.getOrDefault("protocol", "udp").equalsIgnoreCase("udp")) {
+                labels.putAll(Map.of(key, port.substring(0, port.length() - UDP_PORT.length()), "protocol", "udp"));
+            }
+        }
+        boolean udp = "udp".equalsIgnoreCase(labels.get("protocol"));
+        Set<Integer> exposed = udp ? container.exposedUdp() : container.exposed();
+        boolean portKnown = has(labels, PORT) || exposed.size() == 1;
         if (!has(labels, PORT)) {
-            labels.put(
-                    "port", container.exposed().stream().findFirst().orElse(1).toString());
+            labels.put("port", exposed.stream().findFirst().orElse(1).toString());
         }
         // A container is stopped without a drain.
         if (labels.getOrDefault("protocol", "http").equalsIgnoreCase("http")) {
@@ -131,13 +141,21 @@ record ContainerLabels(
                     container,
                     "port",
                     "is required, because the container exposes "
-                            + (container.exposed().isEmpty()
-                                    ? "no port"
-                                    : "several ports: "
-                                            + QuotedText.line(
-                                                    container.exposed().toString())));
+                            + (!exposed.isEmpty()
+                                    ? "several ports: " + QuotedText.line(exposed.toString())
+                                    : udp
+                                            ? "no UDP port"
+                                            : container.exposedUdp().isEmpty()
+                                                    ? "no port"
+                                                    : "only UDP; write it as "
+                                                            + container
+                                                                    .exposedUdp()
+                                                                    .iterator()
+                                                                    .next() + UDP_PORT));
         }
-        PATIENT.forEach(labels::putIfAbsent);
+        if (!udp) {
+            PATIENT.forEach(labels::putIfAbsent);
+        }
         return new Labelled(config, ApplicationLabels.read(container.name(), labels));
     }
 

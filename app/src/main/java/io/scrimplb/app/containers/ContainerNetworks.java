@@ -66,7 +66,7 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
      *
      * @param all the containers of the engine
      */
-    List<Way> to(Container container, int port, Collection<Container> all) {
+    List<Way> to(Container container, int port, boolean udp, Collection<Container> all) {
         Container.Networking networking = networking(container, all);
         Optional<Container.Network> inside = ownNetwork(all);
         // What leads to the ports of the engine's host, if this process is in a container.
@@ -85,7 +85,8 @@ record ContainerNetworks(Map<InetAddress, AddressRange> interfaces, boolean isol
                 onLink(network.address(), port).ifPresent(ways::add);
             }
         }
-        for (InetSocketAddress bound : networking.published().getOrDefault(port, List.of())) {
+        for (InetSocketAddress bound :
+                (udp ? networking.publishedUdp() : networking.published()).getOrDefault(port, List.of())) {
             InetAddress host = bound.getAddress();
             if (!host.isAnyLocalAddress()) {
                 if (inside.isEmpty() || !host.isLoopbackAddress()) {

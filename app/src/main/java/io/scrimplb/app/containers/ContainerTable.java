@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The containers of an engine, and the applications that follow from them. A container is an endpoint while it runs, is healthy, has
- * accepted a connection, and has not been asked to end. An application without such a container keeps its routes and filters. Has no I/O
+ * accepted a connection unless it uses UDP, and has not been asked to end. An application without such a container keeps its routes and filters. Has no I/O
  * and no clock. Not thread-safe.
  */
 final class ContainerTable {
@@ -43,7 +43,7 @@ final class ContainerTable {
     static final Duration SLOW = Duration.ofSeconds(60);
 
     /** A port of one run of a container. */
-    record Port(Container container, int number) {}
+    record Port(Container container, int number, boolean udp) {}
 
     /**
      * What to announce.
@@ -122,6 +122,7 @@ final class ContainerTable {
         entry.outdated = false;
         if (!before.name().equals(container.name())
                 || !before.exposed().equals(container.exposed())
+                || !before.exposedUdp().equals(container.exposedUdp())
                 || !before.labels().equals(container.labels())) {
             entry.labels = ContainerLabels.read(container, kinds);
         }
@@ -142,7 +143,11 @@ final class ContainerTable {
                 || !container
                         .networking()
                         .published()
-                        .equals(before.networking().published())) {
+                        .equals(before.networking().published())
+                || !container
+                        .networking()
+                        .publishedUdp()
+                        .equals(before.networking().publishedUdp())) {
             entry.forgetWays();
         }
     }
@@ -178,9 +183,12 @@ final class ContainerTable {
         Set<Port> ports = new HashSet<>();
         for (Entry entry : entries.values()) {
             entry.labels.applications().stream()
-                    .map(one -> one.config().applicationPort())
-                    .filter(port -> entry.isUp() && !entry.ways.containsKey(port))
-                    .forEach(port -> ports.add(new Port(entry.container, port)));
+                    .map(one -> new Port(
+                            entry.container,
+                            one.config().applicationPort(),
+                            !one.config().protocol().usesTcp()))
+                    .filter(port -> entry.isUp() && !entry.ways.containsKey(port.number()))
+                    .forEach(ports::add);
         }
         return ports;
     }
@@ -222,7 +230,7 @@ final class ContainerTable {
             problems.addAll(entry.labels.problems());
             for (Labelled application : entry.labels.applications()) {
                 add(entry, application);
-                trouble(entry, application.config().applicationPort(), now)
+                trouble(entry, application.config(), now)
                         .ifPresent(why -> problems.add("container " + QuotedText.printable(entry.container.name())
                                 + " gets no requests: " + why));
             }
@@ -303,6 +311,7 @@ final class ContainerTable {
                 .flatMap(known -> known.endpoints.stream().limit(1))
                 .toList()) {
             if (!other.listenPort().equals(left.listenPort())
+                    || other.protocol().usesTcp() != left.protocol().usesTcp()
                     || other.domains().isEmpty() != left.domains().isEmpty()) {
                 continue;
             }
@@ -334,7 +343,9 @@ final class ContainerTable {
         return NamedEndpoint.of(ContainerLabels.fitting(name, NamedEndpoint.MAX_NAME_CHARS), null);
     }
 
-    private static Optional<String> trouble(Entry entry, int port, Instant now) {
+    private static Optional<String> trouble(Entry entry, ApplicationConfig application, Instant now) {
+        int port = application.applicationPort();
+        boolean tcp = application.protocol().usesTcp();
         State state = entry.container.state();
         boolean late = !now.isBefore(entry.since.plus(SLOW));
         List<Way> tried = entry.isUp() && !entry.ways.containsKey(port) ? entry.tried.get(port) : null;
@@ -344,11 +355,11 @@ final class ContainerTable {
         }
         if (tried != null && tried.isEmpty()) {
             return Optional.of("this backend has no route to it; publish its port (-p 127.0.0.1::" + port
-                    + "), or run the backend in a container in the same network");
+                    + (tcp ? "" : "/udp") + "), or run the backend in a container in the same network");
         }
         return tried == null || now.isBefore(entry.since.plus(SILENT))
                 ? Optional.empty()
-                : Optional.of("it accepts no connections at "
+                : Optional.of((tcp ? "it accepts no connections at " : "nothing listens at ")
                         + tried.stream()
                                 .map(way -> AddressText.of(way.address()))
                                 .collect(Collectors.joining(" or "))

@@ -10,6 +10,7 @@ import io.scrimplb.app.containers.engine.Container;
 import io.scrimplb.app.containers.engine.EngineClient;
 import io.scrimplb.app.containers.engine.EngineClient.Answer;
 import io.scrimplb.app.containers.engine.EngineSocket;
+import io.scrimplb.app.process.SocketTable;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.seed.io.Backoff;
 import io.scrimplb.seed.io.IoErrorText;
@@ -354,8 +355,8 @@ public final class ContainerWatcher implements AutoCloseable {
             return;
         }
         List<Way> ways = new ContainerNetworks(ContainerNetworks.readInterfaces(), isolated, tunnels)
-                .to(port.container(), port.number(), table.containers());
-        var unused = firstOpen(ways, false)
+                .to(port.container(), port.number(), port.udp(), table.containers());
+        var unused = (port.udp() ? firstNotClosed(ways) : firstOpen(ways, false))
                 .thenAcceptAsync(
                         found -> {
                             table.searched(port, ways, found);
@@ -367,6 +368,13 @@ public final class ContainerWatcher implements AutoCloseable {
                             update();
                         },
                         worker);
+    }
+
+    /** An engine may publish a UDP port without a socket, so only a container in the network of this machine is looked up. */
+    private static CompletableFuture<Optional<Way>> firstNotClosed(List<Way> ways) {
+        return CompletableFuture.completedFuture(ways.stream()
+                .filter(way -> way.forwarded() || !SocketTable.isUdpPortClosed(way.address()))
+                .findFirst());
     }
 
     /** @param reachable whether the container itself has refused a connection. A published port would then only be the worse way */

@@ -154,6 +154,10 @@ public final class Deploys implements Feature, MembershipEvents {
         if (defined == null) {
             throw DeployRefused.unknown("this machine has no application of that name");
         }
+        if (!defined.get(0).protocol().usesTcp()) {
+            throw DeployRefused.because(application
+                    + " has the protocol udp, and datagrams cannot be held; restart it, or edit its definition");
+        }
         if (defined.stream()
                 .noneMatch(one -> Overlay.hasAddress(one) || one.endpoint().isPresent())) {
             throw DeployRefused.because(

@@ -19,7 +19,8 @@ import java.util.function.Function;
 
 /**
  * Finds out whether programs listen, without a connection that they would see. For this machine it reads the {@link SocketTable}. For other
- * hosts, and for a port that the table lacks, it uses the {@link ConnectProbe}. Thread-safe.
+ * hosts, and for a port that the table lacks, it uses the {@link ConnectProbe}. For a UDP port only the table counts, so one of
+ * another host is never silent. Thread-safe.
  *
  * @param <T> names a program
  */
@@ -49,7 +50,15 @@ public final class PortWatch<T> {
      */
     public record Silence(ConnectProbe.Result result, Optional<InetAddress> instead) {}
 
+    /**
+     * Where a program has to listen.
+     *
+     * @param addresses one of them is enough; a wildcard stands for any address of this machine
+     */
+    public record Place(List<InetSocketAddress> addresses, boolean udp) {}
+
     private static final class Target {
+        final boolean udp;
         final List<InetSocketAddress> addresses;
         final List<InetSocketAddress> local;
         long dueNanos;
@@ -57,27 +66,26 @@ public final class PortWatch<T> {
         boolean done;
         Optional<InetAddress> instead = Optional.empty();
 
-        Target(List<InetSocketAddress> addresses, long nowNanos) {
-            this.addresses = addresses;
+        Target(Place place, long nowNanos) {
+            this.udp = place.udp();
+            this.addresses = place.addresses();
             this.local =
                     addresses.stream().filter(one -> isLocal(one.getAddress())).toList();
             this.dueNanos = nowNanos;
+            this.done = udp && (local.size() < addresses.size() || !SocketTable.isAvailable());
         }
     }
 
-    private final Function<T, List<InetSocketAddress>> addresses;
+    private final Function<T, Place> places;
     private final boolean once;
     private final Map<T, Target> targets = new HashMap<>();
     private final Map<T, Silence> silent = new ConcurrentHashMap<>();
     private boolean skipped;
     private CompletableFuture<?> probing = CompletableFuture.completedFuture(true);
 
-    /**
-     * @param addresses at one of which a program has to listen; a wildcard stands for any address of this machine
-     * @param once whether to leave a program alone after it has answered
-     */
-    public PortWatch(Function<T, List<InetSocketAddress>> addresses, boolean once) {
-        this.addresses = addresses;
+    /** @param once whether to leave a program alone after it has answered */
+    public PortWatch(Function<T, Place> places, boolean once) {
+        this.places = places;
         this.once = once;
     }
 
@@ -122,12 +130,14 @@ public final class PortWatch<T> {
         Map<String, Map<Integer, List<InetAddress>>> tables = new HashMap<>();
         List<Map.Entry<T, Target>> open = new ArrayList<>();
         for (T program : wanted) {
-            Target target = targets.computeIfAbsent(program, key -> new Target(addresses.apply(key), nowNanos));
+            Target target = targets.computeIfAbsent(program, key -> new Target(places.apply(key), nowNanos));
             if (target.done || nowNanos - target.dueNanos < 0) {
                 continue;
             }
             if (isInTables(target, tables)) {
                 found(program, target, ConnectProbe.Result.OPEN, nowNanos);
+            } else if (target.udp) {
+                found(program, target, ConnectProbe.Result.REFUSED, nowNanos);
             } else {
                 open.add(Map.entry(program, target));
             }
@@ -146,7 +156,7 @@ public final class PortWatch<T> {
             return false;
         }
         target.instead = Optional.empty();
-        for (String table : List.of("tcp", "tcp6")) {
+        for (String table : SocketTable.tables(target.udp)) {
             for (InetAddress host : tables.computeIfAbsent(table, PortWatch::listening)
                     .getOrDefault(target.local.get(0).getPort(), List.of())) {
                 if (covers(host, target)) {

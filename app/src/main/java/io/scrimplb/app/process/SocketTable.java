@@ -33,6 +33,7 @@ public final class SocketTable {
     private static final int INODE = 9;
 
     private static final String LISTENING = "0A";
+    private static final String UNCONNECTED = "07";
     private static final int WORD_DIGITS = 8;
 
     private SocketTable() {}
@@ -51,18 +52,31 @@ public final class SocketTable {
 
     /** The TCP sockets that listen on a port. Empty if the tables cannot be read. */
     public static List<Entry> listeners(int port) {
-        return listeners(List.of("tcp", "tcp6")).stream()
+        return listeners(port, false);
+    }
+
+    /** The same for either protocol. A UDP socket listens if it is not connected. */
+    public static List<Entry> listeners(int port, boolean udp) {
+        return listeners(tables(udp)).stream()
                 .filter(entry -> entry.local().getPort() == port)
                 .toList();
     }
 
-    /** The sockets that listen in these tables, of {@code tcp} and {@code tcp6}. Each takes up to a millisecond. Empty if one cannot be read. */
+    static List<String> tables(boolean udp) {
+        return udp ? List.of("udp", "udp6") : List.of("tcp", "tcp6");
+    }
+
+    /** The sockets that listen in some of the {@link #tables}. Each takes up to a millisecond. Empty if one cannot be read. */
     static List<Entry> listeners(List<String> tables) {
         List<Entry> found = new ArrayList<>();
         for (String table : tables) {
             try {
-                // The listeners come first. After them, the table has a line for every connection of the host.
-                found.addAll(read(table, columns -> columns[STATE].equals(LISTENING)));
+                found.addAll(
+                        table.startsWith("udp")
+                                ? read(table, columns -> columns[STATE].equals(UNCONNECTED), false)
+                                // The listeners come first. After them, the table has a line for every connection of
+                                // the host.
+                                : read(table, columns -> columns[STATE].equals(LISTENING), true));
             } catch (IOException e) {
                 // A part of the listeners would mislead.
                 return List.of();
@@ -73,7 +87,22 @@ public final class SocketTable {
 
     /** The listeners that may get a connection to an address of this host. As in the kernel, an exact address beats a wildcard. */
     public static List<Entry> listeners(InetSocketAddress target) {
-        List<Entry> all = listeners(target.getPort());
+        return listeners(target, false);
+    }
+
+    /**
+     * Whether it is sure that no program gets the datagrams for an address. Only an address of this machine can be sure, because an
+     * application need not answer a datagram.
+     */
+    public static boolean isUdpPortClosed(InetSocketAddress target) {
+        return isAvailable()
+                && PortWatch.isLocal(target.getAddress())
+                && listeners(target, true).isEmpty();
+    }
+
+    /** As {@link #listeners(InetSocketAddress)}, for either protocol. */
+    public static List<Entry> listeners(InetSocketAddress target, boolean udp) {
+        List<Entry> all = listeners(target.getPort(), udp);
         InetAddress host = target.getAddress();
         if (host.isAnyLocalAddress()) {
             return all;
@@ -90,21 +119,23 @@ public final class SocketTable {
 
     /** The UDP sockets for IPv4. */
     public static List<Entry> datagramSockets() throws IOException {
-        return read("udp", columns -> true);
+        return read("udp", columns -> true, false);
     }
 
-    /** Reads up to the first line that is not wanted. */
-    private static List<Entry> read(String table, Predicate<String[]> wanted) throws IOException {
+    /** @param first whether the wanted lines come before all others */
+    private static List<Entry> read(String table, Predicate<String[]> wanted, boolean first) throws IOException {
         List<Entry> found = new ArrayList<>();
         try (BufferedReader lines = Files.newBufferedReader(TABLES.resolve(table), StandardCharsets.US_ASCII)) {
             // The headings.
             lines.readLine();
             for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                 String[] columns = line.strip().split(" +", -1);
-                if (columns.length <= INODE || !wanted.test(columns)) {
+                if (columns.length > INODE && wanted.test(columns)) {
+                    found.add(new Entry(
+                            address(columns[LOCAL]), address(columns[REMOTE]), columns[USER], columns[INODE]));
+                } else if (first) {
                     break;
                 }
-                found.add(new Entry(address(columns[LOCAL]), address(columns[REMOTE]), columns[USER], columns[INODE]));
             }
         } catch (NoSuchFileException e) {
             // Another system than Linux, or no IPv6.

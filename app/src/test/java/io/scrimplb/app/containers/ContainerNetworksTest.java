@@ -34,7 +34,7 @@ final class ContainerNetworksTest {
                 .map(json -> Container.of(json, Set.of()))
                 .toList();
         return new ContainerNetworks(own, isolated, tunnels)
-                .to(all.get(0), 80, all).stream()
+                .to(all.get(0), 80, false, all).stream()
                         .map(way -> way.plain() ? "port " + way.address().getPort() : AddressText.of(way.address()))
                         .distinct()
                         .toList();

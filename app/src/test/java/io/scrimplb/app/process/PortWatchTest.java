@@ -19,7 +19,8 @@ import org.junit.jupiter.api.condition.OS;
 @Timeout(120)
 @EnabledOnOs(OS.LINUX)
 final class PortWatchTest {
-    private final PortWatch<InetSocketAddress> watch = new PortWatch<>(List::of, false);
+    private final PortWatch<InetSocketAddress> watch =
+            new PortWatch<>(at -> new PortWatch.Place(List.of(at), false), false);
     private final InetSocketAddress address = new InetSocketAddress("127.0.0.2", RefusingAddress.portForLater());
     private long nanos;
 

@@ -14,6 +14,7 @@ public final class MetricNames {
     public static final String CONNECTIONS = "scrimp_connections";
     public static final String BYTES = "scrimp_bytes_total";
     public static final String TLS_HANDSHAKES = "scrimp_tls_handshakes_total";
+    public static final String DATAGRAMS_DROPPED = "scrimp_datagrams_dropped_total";
     public static final String ROUTES = "scrimp_routes";
     public static final String ROUTING_SWAPS = "scrimp_routing_swaps_total";
 

@@ -24,6 +24,7 @@ import java.util.stream.Stream;
  * @param variables of its environment, only those that were asked for
  * @param stopSignal as a number
  * @param exposed its TCP ports
+ * @param exposedUdp its UDP ports
  */
 public record Container(
         String id,
@@ -35,6 +36,7 @@ public record Container(
         Map<String, String> variables,
         int stopSignal,
         Set<Integer> exposed,
+        Set<Integer> exposedUdp,
         Networking networking) {
 
     /** How it is doing. */
@@ -53,14 +55,20 @@ public record Container(
      *
      * @param mode such as {@code bridge}, {@code host} or {@code container:ID}
      * @param networks ordered by their names, IPv4 first
-     * @param published the addresses of the engine's host, by the port of the container
+     * @param published the addresses of the engine's host, by the TCP port of the container
+     * @param publishedUdp the same by its UDP port
      */
-    public record Networking(String mode, List<Network> networks, Map<Integer, List<InetSocketAddress>> published) {}
+    public record Networking(
+            String mode,
+            List<Network> networks,
+            Map<Integer, List<InetSocketAddress>> published,
+            Map<Integer, List<InetSocketAddress>> publishedUdp) {}
 
     /** Its address in one network. */
     public record Network(InetAddress address, Optional<InetAddress> gateway) {}
 
     private static final Pattern TCP_PORT = Pattern.compile("([0-9]{1,5})(?:/tcp)?");
+    private static final Pattern UDP_PORT = Pattern.compile("([0-9]{1,5})/udp");
     private static final int MAX_PORT = 65_535;
 
     /** As Linux numbers them. */
@@ -87,10 +95,6 @@ public record Container(
             }
         }
         Networking networking = networking(json);
-        Set<Integer> exposed = new TreeSet<>(networking.published().keySet());
-        config.path("ExposedPorts")
-                .properties()
-                .forEach(port -> port(port.getKey()).ifPresent(exposed::add));
         return new Container(
                 json.path("Id").asText(""),
                 json.path("Name").asText("").replaceFirst("^/", ""),
@@ -100,8 +104,17 @@ public record Container(
                 labels,
                 variables,
                 signal(config.path("StopSignal").asText("")),
-                exposed,
+                exposed(config, networking.published().keySet(), TCP_PORT),
+                exposed(config, networking.publishedUdp().keySet(), UDP_PORT),
                 networking);
+    }
+
+    private static Set<Integer> exposed(JsonNode config, Set<Integer> published, Pattern kind) {
+        Set<Integer> exposed = new TreeSet<>(published);
+        config.path("ExposedPorts")
+                .properties()
+                .forEach(port -> port(port.getKey(), kind).ifPresent(exposed::add));
+        return exposed;
     }
 
     /** The number of a signal that is written as a number or a name. That of TERM if it is unknown. */
@@ -140,28 +153,36 @@ public record Container(
                         .ifPresent(own -> networks.add(new Network(own, address(network, keys.get(1)))));
             }
         }
+        return new Networking(
+                json.path("HostConfig").path("NetworkMode").asText(""),
+                networks,
+                published(settings, TCP_PORT),
+                published(settings, UDP_PORT));
+    }
+
+    private static Map<Integer, List<InetSocketAddress>> published(JsonNode settings, Pattern kind) {
         Map<Integer, List<InetSocketAddress>> published = new TreeMap<>();
         for (Map.Entry<String, JsonNode> entry : settings.path("Ports").properties()) {
             for (JsonNode binding : entry.getValue()) {
                 InetAddress host = address(binding, "HostIp")
                         .or(() -> IpLiteral.parse("0.0.0.0"))
                         .orElseThrow();
-                port(entry.getKey())
-                        .ifPresent(inner -> port(binding.path("HostPort").asText(""))
+                port(entry.getKey(), kind)
+                        .ifPresent(inner -> port(binding.path("HostPort").asText(""), TCP_PORT)
                                 .ifPresent(outer -> published
                                         .computeIfAbsent(inner, port -> new ArrayList<>())
                                         .add(new InetSocketAddress(host, outer))));
             }
         }
-        return new Networking(json.path("HostConfig").path("NetworkMode").asText(""), networks, published);
+        return published;
     }
 
     private static Optional<InetAddress> address(JsonNode object, String key) {
         return IpLiteral.parse(object.path(key).asText(""));
     }
 
-    private static Optional<Integer> port(String text) {
-        Matcher port = TCP_PORT.matcher(text);
+    private static Optional<Integer> port(String text, Pattern kind) {
+        Matcher port = kind.matcher(text);
         return port.matches()
                 ? Optional.of(Integer.parseInt(port.group(1))).filter(number -> number >= 1 && number <= MAX_PORT)
                 : Optional.empty();

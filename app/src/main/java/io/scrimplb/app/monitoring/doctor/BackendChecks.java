@@ -89,7 +89,9 @@ public final class BackendChecks {
             if (application.isStopped()) {
                 findings.add(Diagnosis.ok(
                         EndpointCheck.NAME, application.name() + " is stopped on purpose, and was not asked"));
-            } else if (application.hasPort() && !known.contains(application.name())) {
+            } else if (application.hasPort()
+                    && application.protocol().usesTcp()
+                    && !known.contains(application.name())) {
                 names.computeIfAbsent(snapshot.addresses().apply(application), key -> new ArrayList<>())
                         .add(application.name());
             }
@@ -123,6 +125,12 @@ public final class BackendChecks {
                             answering.stream().sorted().limit(10).collect(Collectors.joining(", "))
                                     + (answering.size() == 1 ? " accepts" : " accept") + " connections"));
         }
+        EndpointCheck.notAsked(
+                        announced.applications().stream()
+                                .filter(one -> !one.protocol().usesTcp())
+                                .map(Application::name),
+                        known)
+                .ifPresent(findings::add);
 
         return findings;
     }

@@ -15,7 +15,7 @@ final class CertificateCheck {
 
     static List<Diagnosis> run(List<CertificateStatus> certificates, Instant now) {
         if (certificates.isEmpty()) {
-            return List.of(Diagnosis.ok(NAME, "there are none; all ports speak plain HTTP or TCP"));
+            return List.of(Diagnosis.ok(NAME, "there are none; all ports speak plain HTTP, TCP or UDP"));
         }
         if (certificates.stream()
                 .anyMatch(one -> one.origin() == CertificateSource.SELF_SIGNED

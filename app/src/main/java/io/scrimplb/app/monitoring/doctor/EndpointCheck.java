@@ -17,7 +17,10 @@ import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Looks for endpoints that accept no connection, and are not on the list of problems yet. Stateless. */
@@ -35,7 +38,7 @@ final class EndpointCheck {
     private EndpointCheck() {}
 
     /**
-     * Connects to all endpoints.
+     * Connects to all endpoints that have a TCP port.
      *
      * @param reported names of the applications that have a known problem; they are not reported again
      */
@@ -44,6 +47,29 @@ final class EndpointCheck {
             return List.of(Diagnosis.warning(
                     NAME, "there is none yet: run scrimp add NAME=PORT,DOMAIN, or start a backend on another machine"));
         }
+        List<Diagnosis> findings =
+                connect(applications.stream().filter(one -> !one.isUdp()).toList(), reported);
+        notAsked(applications.stream().filter(ApplicationStatus::isUdp).map(ApplicationStatus::name), reported)
+                .ifPresent(findings::add);
+        return findings;
+    }
+
+    /** The line for applications with the protocol udp that have no known problem. */
+    static Optional<Diagnosis> notAsked(Stream<String> udp, Set<String> reported) {
+        String names = udp.filter(name -> !reported.contains(name))
+                .distinct()
+                .sorted()
+                .limit(10)
+                .collect(Collectors.joining(", "));
+        return names.isEmpty()
+                ? Optional.empty()
+                : Optional.of(Diagnosis.unknown(
+                        NAME,
+                        "no problem is known of " + names
+                                + ", but by UDP only a real client can tell whether an application answers"));
+    }
+
+    private static List<Diagnosis> connect(List<ApplicationStatus> applications, Set<String> reported) {
         Map<InetSocketAddress, String> tried = new LinkedHashMap<>();
         Map<String, Result> results = new LinkedHashMap<>();
         for (ApplicationStatus application : applications) {

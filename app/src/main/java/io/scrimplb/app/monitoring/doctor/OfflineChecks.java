@@ -7,10 +7,12 @@ import io.scrimplb.app.config.ScrimpConfig;
 import io.scrimplb.app.config.StaticBackendConfig;
 import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.app.routing.registry.ListenPort;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.SeedProvider;
 import io.scrimplb.seed.SeedProviders;
 import java.io.IOException;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -82,12 +84,12 @@ public final class OfflineChecks {
     }
 
     private static List<Diagnosis> ports(ScrimpConfig config, Role role) {
-        Map<Integer, String> wanted = new TreeMap<>();
+        Map<ListenPort, String> wanted = new TreeMap<>();
         if (role == Role.LOAD_BALANCER) {
             clientPorts(config, wanted);
-            wanted.put(config.cluster().portFor(role), "the cluster");
+            wanted.put(ListenPort.tcp(config.cluster().portFor(role)), "the cluster");
         }
-        wanted.remove(0);
+        wanted.remove(ListenPort.tcp(0));
         List<Diagnosis> findings = new ArrayList<>();
         List<String> free = new ArrayList<>();
         wanted.forEach((port, user) -> {
@@ -104,29 +106,35 @@ public final class OfflineChecks {
         return findings;
     }
 
-    private static void clientPorts(ScrimpConfig config, Map<Integer, String> to) {
+    private static void clientPorts(ScrimpConfig config, Map<ListenPort, String> to) {
         TlsConfig tls = config.loadBalancer().tls();
-        to.put(tls.on() ? HTTPS : HTTP, "clients");
+        to.put(ListenPort.tcp(tls.on() ? HTTPS : HTTP), "clients");
         if (tls.on() && tls.redirect().way() != TlsConfig.Redirect.Way.OFF) {
             int port = tls.redirect().port();
-            to.put(port == 0 ? HTTP : port, "clients");
+            to.put(ListenPort.tcp(port == 0 ? HTTP : port), "clients");
         }
         for (StaticBackendConfig backend : config.loadBalancer().staticBackends()) {
-            backend.listenPort().ifPresent(port -> to.put(port, "clients"));
+            backend.listenPort().ifPresent(port -> to.put(ListenPort.of(port, backend.protocol()), "clients"));
         }
     }
 
     /** Why a port cannot be bound, and what to do; empty if it can. */
-    private static String bindError(int port) {
-        try (ServerSocket probe = new ServerSocket()) {
-            probe.setReuseAddress(true);
-            probe.bind(new InetSocketAddress((InetAddress) null, port));
+    private static String bindError(ListenPort port) {
+        try {
+            if (port.udp()) {
+                new DatagramSocket(port.number()).close();
+            } else {
+                try (ServerSocket probe = new ServerSocket()) {
+                    probe.setReuseAddress(true);
+                    probe.bind(new InetSocketAddress((InetAddress) null, port.number()));
+                }
+            }
             return "";
         } catch (IOException e) {
             String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
             return message.contains("denied") || message.contains("permitted")
                     ? "may not be bound by this user: run as root, or allow it with sysctl"
-                            + " net.ipv4.ip_unprivileged_port_start=" + port
+                            + " net.ipv4.ip_unprivileged_port_start=" + port.number()
                     : "is in use by " + PortOwner.of(port).orElse("another program")
                             + ": stop that program, or choose another port";
         }

@@ -4,6 +4,7 @@ import io.scrimplb.app.monitoring.doctor.PeerProbe.Observation;
 import io.scrimplb.app.monitoring.doctor.PeerProbe.PeerResult;
 import io.scrimplb.app.process.ConnectProbe.Result;
 import io.scrimplb.app.routing.control.ListenerStatus;
+import io.scrimplb.app.routing.registry.ListenPort;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
@@ -33,14 +34,23 @@ record PortCheck(PeerProbe others, String version) {
     /** @param clusterPort port at which the others reach this member */
     List<Diagnosis> run(List<ListenerStatus> listeners, int clusterPort) {
         TreeSet<Integer> ports = new TreeSet<>();
+        TreeSet<Integer> udp = new TreeSet<>();
         for (ListenerStatus listener : listeners) {
             if (listener.bound() && !isLocal(listener.address())) {
-                ports.add(Integer.valueOf(listener.name()));
+                ListenPort port = ListenPort.parse(listener.name());
+                (port.udp() ? udp : ports).add(port.number());
             }
         }
         ports.add(clusterPort);
         List<PeerResult> peerResults = others.probe(ports);
         List<Diagnosis> findings = new ArrayList<>();
+        if (!udp.isEmpty()) {
+            findings.add(
+                    Diagnosis.unknown(
+                            PORTS,
+                            "UDP " + text(udp)
+                                    + " open here; allow UDP in the firewall of this machine and of its network, and try a real client"));
+        }
         if (peerResults.isEmpty()) {
             findings.add(Diagnosis.unknown(
                     PORTS,

@@ -1,6 +1,7 @@
 package io.scrimplb.app.monitoring.doctor;
 
 import io.scrimplb.app.process.SocketTable;
+import io.scrimplb.app.routing.registry.ListenPort;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -20,8 +21,8 @@ final class PortOwner {
      *
      * @return empty if none listens, or if this user may not see it
      */
-    static Optional<String> of(int port) {
-        Set<String> sockets = SocketTable.listeners(port).stream()
+    static Optional<String> of(ListenPort port) {
+        Set<String> sockets = SocketTable.listeners(port.number(), port.udp()).stream()
                 .map(socket -> "socket:[" + socket.inode() + "]")
                 .collect(Collectors.toSet());
         if (sockets.isEmpty()) {

@@ -59,7 +59,9 @@ final class ApplicationAccess {
             put(
                     row,
                     "ports",
-                    routes.stream().map(route -> route.listener() + "/tcp").distinct());
+                    routes.stream()
+                            .map(route -> route.listener() + (application.isUdp() ? "" : "/tcp"))
+                            .distinct());
         }
         put(
                 row,

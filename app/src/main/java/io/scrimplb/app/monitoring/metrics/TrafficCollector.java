@@ -3,6 +3,7 @@ package io.scrimplb.app.monitoring.metrics;
 import io.prometheus.metrics.model.registry.MultiCollector;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
@@ -184,7 +185,8 @@ final class TrafficCollector implements MultiCollector {
     }
 
     private static void collectListeners(Collection<ListenerCounters> all, MetricSnapshots.Builder snapshots) {
-        MetricFamily connections = new MetricFamily(MetricNames.CONNECTIONS, "Open client connections.", "listener");
+        MetricFamily connections = new MetricFamily(
+                MetricNames.CONNECTIONS, "Open client connections, or the flows of a UDP port.", "listener");
         MetricFamily bytes = new MetricFamily(
                 MetricNames.BYTES,
                 "Bytes received from clients (in) and sent to clients (out).",
@@ -192,7 +194,17 @@ final class TrafficCollector implements MultiCollector {
                 "direction");
         MetricFamily handshakes = new MetricFamily(
                 MetricNames.TLS_HANDSHAKES, "TLS handshakes with clients, by result.", "listener", "result");
+        MetricFamily dropped = new MetricFamily(
+                MetricNames.DATAGRAMS_DROPPED,
+                "Datagrams that a UDP port has dropped, by reason.",
+                "listener",
+                "reason");
         for (ListenerCounters counters : all) {
+            for (DropReason reason : DropReason.values()) {
+                if (counters.dropped(reason) > 0) {
+                    dropped.add(counters.dropped(reason), counters.listener(), reason.label());
+                }
+            }
             for (HandshakeResult result : HandshakeResult.values()) {
                 if (counters.handshakes(result) > 0) {
                     handshakes.add(counters.handshakes(result), counters.listener(), result.label());
@@ -205,7 +217,8 @@ final class TrafficCollector implements MultiCollector {
         snapshots
                 .metricSnapshot(connections.gauge())
                 .metricSnapshot(bytes.counter())
-                .metricSnapshot(handshakes.counter());
+                .metricSnapshot(handshakes.counter())
+                .metricSnapshot(dropped.counter());
     }
 
     private void collectTable(MetricSnapshots.Builder snapshots) {

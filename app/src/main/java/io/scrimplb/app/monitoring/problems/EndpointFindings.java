@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -28,7 +28,7 @@ final class EndpointFindings {
 
     private final ReportedProblems reported;
     private final Map<String, String> ofProxy;
-    private final Function<EndpointStatus, Optional<String>> ofWatch;
+    private final BiFunction<ApplicationStatus, EndpointStatus, Optional<String>> ofWatch;
     private final Map<String, Instant> before;
     private final Map<String, Instant> silentSince = new HashMap<>();
     private final Map<String, MemberStatus> members = new HashMap<>();
@@ -56,7 +56,7 @@ final class EndpointFindings {
             List<ApplicationStatus> applications,
             ReportedProblems reported,
             Map<String, String> ofProxy,
-            Function<EndpointStatus, Optional<String>> ofWatch,
+            BiFunction<ApplicationStatus, EndpointStatus, Optional<String>> ofWatch,
             Map<String, Instant> before) {
         this.before = before;
         this.applications = applications;
@@ -66,7 +66,8 @@ final class EndpointFindings {
         all.forEach(member -> members.put(member.handle(), member));
     }
 
-    Judged judge(String application, EndpointStatus endpoint) {
+    Judged judge(ApplicationStatus status, EndpointStatus endpoint) {
+        String application = status.name();
         MemberStatus member = members.get(endpoint.member());
         MemberProblems report = member == null ? MemberProblems.NONE : reported.of(member);
         String silent = "";
@@ -110,7 +111,7 @@ final class EndpointFindings {
         if (cause.isEmpty()) {
             cause = unfit
                     ? "is not ready: run 'scrimp status' on its machine"
-                    : ofWatch.apply(endpoint).orElse("");
+                    : ofWatch.apply(status, endpoint).orElse("");
         }
         if (member != null && cause.startsWith(EndpointProblems.UNREACHABLE)) {
             cause = reported.nat(member).orElse(cause);

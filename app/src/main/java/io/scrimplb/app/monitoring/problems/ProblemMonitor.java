@@ -72,14 +72,14 @@ public final class ProblemMonitor {
     private final Set<String> operatorHosts = new LinkedHashSet<>();
 
     /** The addresses that no member looks after. */
-    private final PortWatch<String> unattended = new PortWatch<>(ProblemMonitor::parse, false);
+    private final PortWatch<Watched> unattended = new PortWatch<>(Watched::place, false);
 
     /** A member says when its application ends, so one answer shows that no firewall or NAT is in the way. */
-    private final PortWatch<String> ways = new PortWatch<>(ProblemMonitor::parse, true);
+    private final PortWatch<Watched> ways = new PortWatch<>(Watched::place, true);
 
     private Map<String, Instant> silentSince = Map.of();
-    private volatile Set<String> unattendedAddresses = Set.of();
-    private volatile Set<String> wayAddresses = Set.of();
+    private volatile Set<Watched> unattendedAddresses = Set.of();
+    private volatile Set<Watched> wayAddresses = Set.of();
 
     /** @param readable replaces the addresses in a text that mean nothing to people */
     public ProblemMonitor(ReportedProblems reported, HighErrorRate errorRate, UnaryOperator<String> readable) {
@@ -88,9 +88,11 @@ public final class ProblemMonitor {
         this.readable = readable;
     }
 
-    private static List<InetSocketAddress> parse(String address) {
-        Seed parsed = Seed.parse(address, Seed.DEFAULT_PORT);
-        return List.of(new InetSocketAddress(parsed.address(), parsed.port()));
+    private record Watched(String address, boolean udp) {
+        PortWatch.Place place() {
+            Seed parsed = Seed.parse(address, Seed.DEFAULT_PORT);
+            return new PortWatch.Place(List.of(new InetSocketAddress(parsed.address(), parsed.port())), udp);
+        }
     }
 
     /** Looks whether something listens at the endpoints of the last {@link #judge}. Call it about once a second. */
@@ -100,14 +102,14 @@ public final class ProblemMonitor {
     }
 
     public synchronized Result judge(State state, Instant now) {
-        Set<String> watched = new HashSet<>();
-        Set<String> tried = new HashSet<>();
+        Set<Watched> watched = new HashSet<>();
+        Set<Watched> tried = new HashSet<>();
         EndpointFindings findings = new EndpointFindings(
                 state.members(),
                 state.applications(),
                 reported,
                 state.causes(),
-                endpoint -> watch(endpoint, watched, tried),
+                (application, endpoint) -> watch(endpoint, application.isUdp(), watched, tried),
                 silentSince);
         Map<String, List<Judged>> endpoints = new HashMap<>();
         List<ApplicationStatus> judged = new ArrayList<>();
@@ -115,7 +117,7 @@ public final class ProblemMonitor {
             List<Judged> own = new ArrayList<>(application.endpoints().size());
             List<EndpointStatus> shown = new ArrayList<>(application.endpoints().size());
             for (EndpointStatus endpoint : application.endpoints()) {
-                Judged one = findings.judge(application.name(), endpoint);
+                Judged one = findings.judge(application, endpoint);
                 own.add(one);
                 shown.add(one.endpoint());
             }
@@ -171,7 +173,7 @@ public final class ProblemMonitor {
         return name == null ? message : name + message.substring(blank);
     }
 
-    private Optional<String> watch(EndpointStatus endpoint, Set<String> watched, Set<String> tried) {
+    private Optional<String> watch(EndpointStatus endpoint, boolean udp, Set<Watched> watched, Set<Watched> tried) {
         String address = endpoint.address();
         boolean ofMember = !endpoint.machine().isEmpty();
         if (!endpoint.facts().isEmpty()
@@ -180,9 +182,11 @@ public final class ProblemMonitor {
                 || (ofMember && (address.startsWith("127.") || address.startsWith("[0:")))) {
             return Optional.empty();
         }
-        (ofMember ? tried : watched).add(address);
-        return Optional.ofNullable((ofMember ? ways : unattended).silent().get(address))
-                .map(silence -> EndpointProblems.cause(silence, parse(address).get(0), false));
+        Watched port = new Watched(address, udp);
+        (ofMember ? tried : watched).add(port);
+        return Optional.ofNullable((ofMember ? ways : unattended).silent().get(port))
+                .map(silence ->
+                        EndpointProblems.cause(silence, port.place().addresses().get(0), false));
     }
 
     private static void ofMembers(List<MemberStatus> members, EndpointFindings findings, Quota to) {

@@ -36,6 +36,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Tells in a few lines what an operator's change does to the present applications. What matters most comes first. */
@@ -45,7 +46,7 @@ public final class ChangeEffects {
 
     /** Protocols of applications whose requests the load balancer does not see. */
     private static final List<String> NOT_HTTP =
-            List.of(ApplicationProtocol.TCP.label(), ApplicationProtocol.TLS.label());
+            List.of(ApplicationProtocol.TCP.label(), ApplicationProtocol.TLS.label(), ApplicationProtocol.UDP.label());
 
     private final ApplicationDefaults fromFile;
     private final List<LoginConfig> logins;
@@ -68,15 +69,20 @@ public final class ChangeEffects {
      * a filter that is meant to protect them.
      */
     public static List<String> misfits(SharedConfig changed, RegistryStatus known) {
-        return known.applications().stream()
+        Stream<String> ofUdp = known.applications().stream()
+                .filter(ApplicationStatus::isUdp)
+                .flatMap(one -> changed.application(one.name()).settings().notForUdp().stream()
+                        .map(key -> "applications/" + one.name() + ": " + key
+                                + " does not work with protocol udp; remove it"));
+        Stream<String> ofHttp = known.applications().stream()
                 .filter(one -> one.protocol() != null && NOT_HTTP.contains(one.protocol()))
                 .filter(one -> changed.application(one.name())
                         .settings()
                         .needsHttp(ApplicationProtocol.TLS.label().equals(one.protocol())))
                 .map(one -> "applications/" + one.name()
                         + ": has a filter, condition or limit that needs HTTP, but the protocol is " + one.protocol()
-                        + "; keep only allow and deny, with conditions on clients")
-                .toList();
+                        + "; keep only allow and deny, with conditions on clients");
+        return Stream.concat(ofHttp, ofUdp).toList();
     }
 
     /** The effects of replacing one configuration by another. Call it once. */

@@ -216,7 +216,7 @@ public final class LeaseService implements Feature {
     /** Waits for a check of the endpoint, so that the caller learns whether it answers. */
     private CompletableFuture<Boolean> checked(LeaseView lease, Duration limit) {
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
-        if (lease.routes().isEmpty()) {
+        if (lease.routes().isEmpty() || !lease.application().protocol().usesTcp()) {
             // It is not checked either.
             answer.complete(false);
         } else {

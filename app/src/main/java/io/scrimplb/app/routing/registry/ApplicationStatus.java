@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.time.Instant;
@@ -87,5 +88,10 @@ public record ApplicationStatus(
 
     private static String version(EndpointStatus endpoint) {
         return Objects.requireNonNullElse(endpoint.version(), "");
+    }
+
+    /** Whether its endpoints are UDP ports, which no connection can check. */
+    public boolean isUdp() {
+        return ApplicationProtocol.UDP.label().equals(protocol);
     }
 }

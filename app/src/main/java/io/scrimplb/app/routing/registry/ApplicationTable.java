@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -95,10 +96,19 @@ final class ApplicationTable {
 
     /** The endpoints of all applications of a source. */
     Set<InetSocketAddress> endpoints(String source) {
+        return endpoints(source, protocol -> true);
+    }
+
+    /** Those of them that a connection can check. */
+    Set<InetSocketAddress> tcpEndpoints(String source) {
+        return endpoints(source, ApplicationProtocol::usesTcp);
+    }
+
+    private Set<InetSocketAddress> endpoints(String source, Predicate<ApplicationProtocol> wanted) {
         Set<InetSocketAddress> endpoints = new HashSet<>();
         for (String name : names(source)) {
             Offer offer = offer(source, name);
-            endpoints.addAll(offer == null ? List.of() : offer.endpoints());
+            endpoints.addAll(offer == null || !wanted.test(offer.protocol()) ? List.of() : offer.endpoints());
         }
         return endpoints;
     }

@@ -158,7 +158,7 @@ final class EndpointAddressRules {
         NamedEndpoint endpoint = application.endpoint();
         int port = application.applicationPort();
         if (endpoint == null || endpoint.host() == null) {
-            return check(memberAddress, announcement.advertiseAddress(), port, facts);
+            return check(memberAddress, announcement.advertiseAddress(), application, facts);
         }
         InetAddress seen = facts.address().orElse(null);
         InetAddress host = IpLiteral.parse(endpoint.host()).orElse(null);
@@ -174,7 +174,7 @@ final class EndpointAddressRules {
             return Verdict.refused("is " + endpoint.host()
                     + ", in a network of containers to which this load balancer does not belong");
         }
-        return check(memberAddress, endpoint.host(), port, facts);
+        return check(memberAddress, endpoint.host(), application, facts);
     }
 
     /**
@@ -183,7 +183,12 @@ final class EndpointAddressRules {
      * @param memberAddress the member's address in the cluster, as it says
      * @param facts what its connection proves
      */
-    Verdict check(@Nullable InetAddress memberAddress, @Nullable String advertised, int port, MemberFacts facts) {
+    Verdict check(
+            @Nullable InetAddress memberAddress,
+            @Nullable String advertised,
+            Application application,
+            MemberFacts facts) {
+        int port = application.applicationPort();
         boolean limited = !facts.claims().unlimited();
         InetAddress seen = facts.address().orElse(null);
         InetAddress host = advertised != null
@@ -225,8 +230,9 @@ final class EndpointAddressRules {
                     + ", where another load balancer is, and its join token does not name that address (--addresses)");
         }
         InetSocketAddress endpoint = new InetSocketAddress(host, port);
-        if (forbidden.stream().anyMatch(bound -> isBoundAt(bound, endpoint))
-                || (limited && ownPorts.contains(port) && reachesThisHost(host))) {
+        if (application.protocol().usesTcp()
+                && (forbidden.stream().anyMatch(bound -> isBoundAt(bound, endpoint))
+                        || (limited && ownPorts.contains(port) && reachesThisHost(host)))) {
             return Verdict.refused(
                     "is " + shown + " and its port " + port
                             + ", where this load balancer's admin address or cluster port is, or one of its directories or sockets");

@@ -32,6 +32,9 @@ final class PortUsage {
     /** The claimant that decided the use; null while nobody needs the port. */
     private @Nullable Claimant holder;
 
+    /** Why no application gets all of it. */
+    private Optional<String> reserved = Optional.empty();
+
     PortUsage(ListenPort port, ClaimPolicy policy) {
         this.port = port;
         this.number = port.number();
@@ -47,6 +50,7 @@ final class PortUsage {
         copy.passedOn.addAll(passedOn);
         copy.use = use;
         copy.holder = holder;
+        copy.reserved = reserved;
         return copy;
     }
 
@@ -131,8 +135,21 @@ final class PortUsage {
         return isInUseAs(kind) || one.compareTo(other) < 0;
     }
 
+    /** @param reason as {@link ReservedPorts#reason} */
+    void reserve(Optional<String> reason) {
+        reserved = reason;
+    }
+
+    private boolean isWithheld(RouteSet.Kind kind) {
+        return kind.takesWholePort() && reserved.isPresent();
+    }
+
+    boolean isInUse() {
+        return holder != null;
+    }
+
     private boolean isInUseAs(RouteSet.Kind kind) {
-        return holder != null && kind == use;
+        return isInUse() && kind == use;
     }
 
     /** Where HTTP is decrypted, passthrough needs the same kind of port. */
@@ -172,7 +189,9 @@ final class PortUsage {
 
     /** The application that gets all that arrives at the port, if one does. */
     Optional<String> wholeHolder() {
-        return use.takesWholePort() ? Optional.ofNullable(holder).map(Claimant::application) : Optional.empty();
+        return use.takesWholePort() && !isWithheld(use)
+                ? Optional.ofNullable(holder).map(Claimant::application)
+                : Optional.empty();
     }
 
     /** Whether the listener speaks TLS, either to decrypt or to read the requested name. */
@@ -186,11 +205,12 @@ final class PortUsage {
 
     /** Whether the port forwards what arrives for a host in this way. */
     boolean forwards(RouteSet.Kind kind, String host) {
-        return kind
-                == switch (use) {
-                    case HTTP -> passedOn.contains(host) ? RouteSet.Kind.PASSTHROUGH : RouteSet.Kind.HTTP;
-                    case TCP, UDP, PASSTHROUGH -> use;
-                };
+        return !isWithheld(kind)
+                && kind
+                        == switch (use) {
+                            case HTTP -> passedOn.contains(host) ? RouteSet.Kind.PASSTHROUGH : RouteSet.Kind.HTTP;
+                            case TCP, UDP, PASSTHROUGH -> use;
+                        };
     }
 
     /**
@@ -200,6 +220,9 @@ final class PortUsage {
      * @return the end of a sentence
      */
     String obstacle(RouteClaim claim, String host, List<RouteClaim> claims) {
+        if (isWithheld(claim.kind())) {
+            return reserved.orElseThrow();
+        }
         RouteSet.Kind present = !claim.kind().takesWholePort() && forwards(RouteSet.Kind.PASSTHROUGH, host)
                 ? RouteSet.Kind.PASSTHROUGH
                 : use;

@@ -54,6 +54,9 @@ final class RegisteredMember {
     /** Its endpoints when it last went away. */
     Set<InetSocketAddress> endpoints = Set.of();
 
+    /** Those of them that a connection can check. */
+    Set<InetSocketAddress> tcpEndpoints = Set.of();
+
     RegisteredMember(Member member, boolean self, String handle) {
         this.member = member;
         this.self = self;
@@ -70,6 +73,7 @@ final class RegisteredMember {
         copy.awaySince = awaySince;
         copy.missing = missing;
         copy.endpoints = endpoints;
+        copy.tcpEndpoints = tcpEndpoints;
         return copy;
     }
 

@@ -198,7 +198,7 @@ public final class Registry {
         boolean newFacts = !facts.equals(known.facts);
         known.announcement = announcement;
         known.facts = facts;
-        Set<InetSocketAddress> endpointsBefore = applications.endpoints(known.handle);
+        Set<InetSocketAddress> endpointsBefore = applications.tcpEndpoints(known.handle);
         updateOffers(known);
         checkAddressBefore(endpointsBefore, applications.endpoints(known.handle));
         // Also later, because a backend may begin in its tunnel and only then show the address of its last run.
@@ -654,8 +654,9 @@ public final class Registry {
         }
         for (RegisteredMember known : away) {
             known.endpoints = applications.endpoints(known.handle);
+            known.tcpEndpoints = applications.tcpEndpoints(known.handle);
             // Checked even if nobody needs them, because requests may be waiting for an answer from there.
-            known.endpoints.forEach(reachability::add);
+            known.tcpEndpoints.forEach(reachability::add);
             quota.remove(known.handle);
         }
         applications.away(away.stream().map(known -> known.handle).collect(Collectors.toSet()), clock.instant());
@@ -674,16 +675,17 @@ public final class Registry {
 
     /**
      * Whether an away backend can be forgotten: it has been away for some time and others offer its applications, or all
-     * its endpoints have been unreachable for that time.
+     * its TCP endpoints have been unreachable for that time. Nothing shows that of a backend with only UDP endpoints.
      */
     private boolean isUseless(RegisteredMember known, Set<String> needed, Instant now) {
         Instant limit = now.minus(policy.retention().rememberFor());
         return needed.contains(known.handle)
-                ? known.endpoints.stream()
-                        .allMatch(endpoint -> reachability
-                                .unreachableSince(endpoint)
-                                .filter(since -> !since.isAfter(limit))
-                                .isPresent())
+                ? known.tcpEndpoints.isEmpty() == known.endpoints.isEmpty()
+                        && known.tcpEndpoints.stream()
+                                .allMatch(endpoint -> reachability
+                                        .unreachableSince(endpoint)
+                                        .filter(since -> !since.isAfter(limit))
+                                        .isPresent())
                 : !known.awaySince.isAfter(limit);
     }
 }

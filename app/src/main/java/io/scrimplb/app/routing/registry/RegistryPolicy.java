@@ -8,6 +8,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -61,6 +62,7 @@ public record RegistryPolicy(
      * @param listenAddress address of all listeners, such as {@code 0.0.0.0}
      * @param trustedProxies networks in CIDR form whose forwarding headers are believed
      * @param tenantMaximum limit for the timeouts that tenants set for their applications
+     * @param nameServer where the load balancer answers DNS queries, by UDP and TCP
      */
     public record Forwarding(
             InetAddress listenAddress,
@@ -68,7 +70,8 @@ public record RegistryPolicy(
             TimeoutSpec timeouts,
             List<String> trustedProxies,
             Duration tenantMaximum,
-            List<LoginConfig> logins) {
+            List<LoginConfig> logins,
+            Optional<InetSocketAddress> nameServer) {
         public Forwarding {
             trustedProxies = List.copyOf(trustedProxies);
             logins = List.copyOf(logins);
@@ -77,7 +80,7 @@ public record RegistryPolicy(
         /** Tenants can only shorten timeouts. */
         public Forwarding(
                 InetAddress listenAddress, LimitSpec limits, TimeoutSpec timeouts, List<String> trustedProxies) {
-            this(listenAddress, limits, timeouts, trustedProxies, Duration.ZERO, List.of());
+            this(listenAddress, limits, timeouts, trustedProxies, Duration.ZERO, List.of(), Optional.empty());
         }
     }
 }

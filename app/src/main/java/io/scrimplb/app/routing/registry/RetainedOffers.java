@@ -141,7 +141,8 @@ final class RetainedOffers {
     /** Offers that serve the application now. */
     List<Offer> inUse() {
         return needed().stream()
-                .filter(offer -> offer.endpoints().stream().anyMatch(reachability::isReachable))
+                .filter(offer -> offer.endpoints().stream()
+                        .anyMatch(at -> !offer.protocol().usesTcp() || reachability.isReachable(at)))
                 .toList();
     }
 }

@@ -37,6 +37,7 @@ final class RouteAssignment {
     private final ClaimTable claims;
     private final boolean limitedWait;
     private final LoginPlaces logins;
+    private final ReservedPorts reservedPorts;
     private final Optional<String> console;
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
     private final List<PassthroughSpec> passthroughs = new ArrayList<>();
@@ -71,6 +72,7 @@ final class RouteAssignment {
         this.logins = new LoginPlaces(policy.forwarding().logins());
         this.console = policy.claims().consoleDomain();
         this.claims = claims;
+        this.reservedPorts = new ReservedPorts(claims, policy);
         this.limitedWait = limitedWait;
         claims.hosts().subMap("*", "+").forEach((wildcard, onWildcard) -> {
             wildcards.put(wildcard, onWildcard);
@@ -179,6 +181,7 @@ final class RouteAssignment {
                             claim.kind(), claim.claimant(), BinaryOperator.minBy(Comparator.naturalOrder())));
             usage.settleAmongLimited(firsts);
         });
+        claims.ports().forEach((port, usage) -> usage.reserve(reservedPorts.reason(port)));
     }
 
     private static int rightToPort(RouteClaim claim) {
@@ -367,7 +370,7 @@ final class RouteAssignment {
             // The first claimant gets the port.
             return Optional.empty();
         }
-        Optional<String> reserved = logins.refusal(host, claim);
+        Optional<String> reserved = logins.refusal(host, claim).or(() -> reservedPorts.refusal(claim));
         if (reserved.isPresent()) {
             return reserved;
         }

@@ -207,12 +207,12 @@ final class RoutingTable {
     /** Checks the endpoints of away backends that are needed, and reports backends that are missing. */
     private void followAwayBackends(List<ProblemFinder.Finding> findings, Instant now) {
         Set<InetSocketAddress> away = new HashSet<>();
-        members.away().forEach(known -> away.addAll(known.endpoints));
+        members.away().forEach(known -> away.addAll(known.tcpEndpoints));
         Set<InetSocketAddress> needed = new HashSet<>();
         Set<String> sources = new HashSet<>();
         applications.neededRetained().forEach(offer -> {
             sources.add(offer.source());
-            needed.addAll(offer.endpoints());
+            needed.addAll(offer.protocol().usesTcp() ? offer.endpoints() : List.of());
         });
         reachability.follow(away, needed, now);
         for (RegisteredMember known : members.away()) {
@@ -220,8 +220,9 @@ final class RoutingTable {
             if (known.missing && known.isBackend() && sources.contains(known.handle)) {
                 // A tenant chooses its name, and must not pass for another machine.
                 String name = known.isTrusted() ? known.name() : known.handle;
-                boolean unreachable =
-                        known.endpoints.stream().filter(needed::contains).noneMatch(reachability::isReachable);
+                List<InetSocketAddress> checked =
+                        known.tcpEndpoints.stream().filter(needed::contains).toList();
+                boolean unreachable = !checked.isEmpty() && checked.stream().noneMatch(reachability::isReachable);
                 findings.add(new ProblemFinder.Finding(
                         new Subject("backend", name),
                         unreachable

@@ -34,6 +34,11 @@ public record ServedApplication(
         return upstream.name();
     }
 
+    /** Whether it has filters that need the client's address, which a parent does not pass on with datagrams. */
+    public boolean needsUnknownClient() {
+        return !protocol.usesTcp() && !upstream.filters().isEmpty();
+    }
+
     /**
      * @param text empty for endpoints without a version
      * @param compatibleWith the ranges that all its endpoints name

@@ -51,6 +51,7 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the spec from the assigned routes: listeners by port, routes by port, host and path, upstreams by name,
@@ -292,7 +293,7 @@ final class SpecDerivation {
                     .filter(own -> settings.health().check().isEmpty()
                             || application.mostTrusted().contains(offer));
             for (InetSocketAddress endpoint : offer.endpoints()) {
-                ListenerSpec listener = listeners.get(ListenPort.of(endpoint.getPort(), protocol));
+                ListenerSpec listener = listenerAt(ListenPort.of(endpoint.getPort(), protocol), listeners);
                 if (listener != null && addresses.isBoundAt(listener.address(), endpoint)) {
                     // A request would loop until all connections are taken.
                     findings.add(new ProblemFinder.Finding(
@@ -353,6 +354,15 @@ final class SpecDerivation {
                 queue,
                 filters,
                 application.plan().split());
+    }
+
+    /** With HTTP/3, an https listener also has the UDP port. */
+    private @Nullable ListenerSpec listenerAt(ListenPort port, Map<ListenPort, ListenerSpec> listeners) {
+        return policy.claims().tls().http3()
+                        && listeners.get(ListenPort.tcp(port.number())) instanceof HttpListenerSpec http
+                        && http.tls()
+                ? http
+                : listeners.get(port);
     }
 
     /** Adds what a filter has to know of its application. */

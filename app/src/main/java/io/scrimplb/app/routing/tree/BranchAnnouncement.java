@@ -104,6 +104,11 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
         List<String> problems = new ArrayList<>();
         for (ServedApplication application : served) {
             Consumer<String> problem = line -> problems.add("application " + application.name() + " " + line);
+            if (application.needsUnknownClient()) {
+                problem.accept(
+                        "is not announced: it has allow or deny, but by UDP only the top of a tree knows the client's address; set that filter at the top instead");
+                continue;
+            }
             List<String> path = path(application, self);
             Optional<Routes> routes = routes(application, problem);
             if (application.versions().size() > Branch.MAX_VERSIONS) {
@@ -190,7 +195,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             problem.accept("has several listen ports, and only the routes of " + application.port()
                     + " are announced: give all its backends the same listen-port");
         }
-        if (application.protocol() == ApplicationProtocol.TCP) {
+        if (application.protocol().takesWholePort()) {
             return Optional.of(new Routes(List.of(), List.of("/")));
         }
         Map<Set<String>, List<String>> byPaths = new LinkedHashMap<>();
@@ -219,9 +224,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
                 application.name(),
                 routes.domains(),
                 routes.paths(),
-                application.protocol() == ApplicationProtocol.TCP
-                        ? Integer.valueOf(application.port())
-                        : application.askedPort(),
+                application.protocol().takesWholePort() ? Integer.valueOf(application.port()) : application.askedPort(),
                 port,
                 application.protocol(),
                 version.text().isEmpty() ? null : version.text(),

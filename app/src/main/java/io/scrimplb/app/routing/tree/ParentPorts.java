@@ -14,6 +14,7 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -114,7 +115,10 @@ public final class ParentPorts {
         List<RouteSpec> routes = new ArrayList<>(spec.routes());
         slots.forEach((key, slot) -> {
             ServedApplication application = slot.served;
-            if (application != null && slot.isOpen(now) && upstreams.contains(key.application())) {
+            if (application != null
+                    && slot.isOpen(now)
+                    && upstreams.contains(key.application())
+                    && !application.needsUnknownClient()) {
                 listen(application, key.version(), slot.port, listeners, routes);
             }
         });
@@ -145,8 +149,11 @@ public final class ParentPorts {
         String name = LISTENER + port;
         InetSocketAddress at = new InetSocketAddress(address, port);
         ApplicationProtocol protocol = application.protocol();
-        if (protocol == ApplicationProtocol.TCP || protocol == ApplicationProtocol.TLS) {
-            listeners.add(new TcpListenerSpec(name, at, application.name(), Optional.of(version)));
+        if (!protocol.isHttp()) {
+            listeners.add(
+                    protocol.usesTcp()
+                            ? new TcpListenerSpec(name, at, application.name(), Optional.of(version))
+                            : new UdpListenerSpec(name, at, application.name(), Optional.of(version)));
             return;
         }
         listeners.add(new HttpListenerSpec(

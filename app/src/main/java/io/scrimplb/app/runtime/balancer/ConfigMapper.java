@@ -2,6 +2,7 @@ package io.scrimplb.app.runtime.balancer;
 
 import io.scrimplb.app.certificates.CertificateFile;
 import io.scrimplb.app.config.ConsoleConfig;
+import io.scrimplb.app.config.DnsConfig;
 import io.scrimplb.app.config.LoadBalancerConfig;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.TlsConfig;
@@ -48,7 +49,8 @@ final class ConfigMapper {
                 config.timeouts().toSpec(),
                 config.trustedProxies().stream().map(AddressRange::toString).toList(),
                 config.timeouts().tenantMaximum(),
-                config.logins());
+                config.logins(),
+                config.dns().server().map(DnsConfig.Server::address));
         return new RegistryPolicy(claims, RegistryPolicy.Retention.defaults(), forwarding, own, shared);
     }
 

@@ -4,7 +4,7 @@ import { applicationPath, withQuery } from './api.js';
 import { TrafficCard, UsageCard } from './charts.js';
 import { RecentEvents } from './events.js';
 import { ago, availability, capital, count, duration, moment, percent, plural } from './format.js';
-import { isHttp, Problems, Protection, Routes, stateOf, Totals } from './overview.js';
+import { isHttp, Problems, Protection, Routes, stateOf, Totals, unitOf } from './overview.js';
 import { RequestList } from './requests.js';
 import { applicationLink, Card, html, lines, Mark, named, pace, Page, Pending, Shared, Table, useCanChange, useContext, useResource } from './ui.js';
 
@@ -115,7 +115,7 @@ export function ApplicationPage({ route: { parts: [, name] } }) {
   return html`
     <div class="columns state">
       <${Summary} application=${application} />
-      <${Totals} of=${total} unit=${isHttp(application) ? 'Requests' : 'Connections'}
+      <${Totals} of=${total} unit=${{ request: 'Requests', connection: 'Connections', flow: 'Flows' }[unitOf(application)]}
         more=${[total.availability != null && ['Uptime', availability(total.availability)]]} />
     </div>
     <${Versions} application=${application} />

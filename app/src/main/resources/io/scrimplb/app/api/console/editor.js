@@ -5,7 +5,8 @@ import { list, quoted, words, yaml } from './format.js';
 import { Invitation, Progress, whyNoInvitation } from './machines.js';
 import { Problems, Routes } from './overview.js';
 import {
-  acmeStep, BLANK, documentFields, flagFields, flagOf, isDocument, routeOf, settingFields, settingsOf, speaksHttp, Terms,
+  acmeStep, BLANK, documentFields, flagFields, flagOf, hasChecks, isDocument, routeOf, settingFields, settingsOf, speaksHttp,
+  takesWholePort, Terms,
 } from './settings.js';
 import {
   applicationLink, Card, Check, Copyable, Failure, Field, html, Page, Pending, Select, Shared, Switch, useCanChange, useContext, useEffect,
@@ -15,7 +16,7 @@ import {
 /** The preview names each filter that goes, so the API need not ask about them again. */
 const PREVIEWED = { 'remove-filters': 'allow,deny,auth,headers,respond,rate-limit' };
 
-const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2 (h2c)'], ['tcp', 'Raw TCP'], ['tls', 'TLS, passed on']];
+const PROTOCOLS = [['http', 'HTTP'], ['https', 'HTTPS'], ['h2c', 'gRPC or HTTP/2 (h2c)'], ['tcp', 'Raw TCP'], ['tls', 'TLS, passed on'], ['udp', 'UDP']];
 const HEADER_KINDS = ['response', 'request'].flatMap(message => [['set', 'Set in'], ['add', 'Add to'], ['remove', 'Remove from']]
   .map(([action, text]) => [`${message} ${action}`, `${text} the ${message}`]));
 
@@ -41,7 +42,7 @@ function missing(values, wantsHttps) {
     !values.name && 'a name',
     values.place === 'redirect' ? !values.location.trim() && 'where it leads'
       : values.place !== 'elsewhere' && !values.target.trim() && (values.place === 'address' ? 'its address' : 'its port'),
-    values.protocol === 'tcp' && !['redirect', 'elsewhere'].includes(values.place) && !values.listenPort && 'the public port',
+    takesWholePort(values) && values.place !== 'elsewhere' && !values.listenPort && 'the public port',
     wantsHttps && !/.@./.test(values.email) && 'your email address',
     speaksHttp(values) && values.login === 'password' && values.users.some(user => !user.name || !(user.password || user.hash)) && 'user and password',
     speaksHttp(values) && values.login === 'service' && !values.service && 'the name of the login',
@@ -98,7 +99,7 @@ function Place({ values, field, machines }) {
 }
 
 function Route({ values, field, isNew }) {
-  const { place, protocol } = values, redirect = place === 'redirect', raw = protocol === 'tcp' && !redirect;
+  const { place, protocol } = values, redirect = place === 'redirect', raw = takesWholePort(values);
   const [isUnusual] = useState(protocol !== 'http' || values.listenPort !== '');
   return html`
     <div class="row">
@@ -236,7 +237,7 @@ function Form({ start, onCommand }) {
           </fieldset>`}
         <${Access} values=${values} field=${field} inherited=${(start.application?.protection ?? []).filter(kind => !own[kind])} />
         ${speaksHttp(values) && html`<${Headers} field=${field} />`}
-        ${place !== 'redirect' && html`<${Health} values=${values} field=${field} />`}
+        ${hasChecks(values) && html`<${Health} values=${values} field=${field} />`}
       </div>
       <div class="aside">
         <${Card} title="What will happen">

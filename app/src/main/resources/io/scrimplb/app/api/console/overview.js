@@ -140,6 +140,8 @@ export function Protection({ application: { protection = [], partly = [] } }) {
 }
 
 export const isHttp = ({ protocol }) => !['tcp', 'tls', 'udp'].includes(protocol);
+/** What the figures of an application count. */
+export const unitOf = application => isHttp(application) ? 'request' : application.protocol === 'udp' ? 'flow' : 'connection';
 
 function place({ redirect, problems = [], machines = [], endpoints, 'endpoint-count': all = endpoints.length }) {
   if (redirect) return lines('Redirect', `to ${redirect.replace(/^https:\/\/|\{path}|\{query}/g, '')}`);
@@ -151,7 +153,7 @@ function place({ redirect, problems = [], machines = [], endpoints, 'endpoint-co
 }
 
 function traffic(application) {
-  const { total = {}, trend = [] } = application, unit = isHttp(application) ? 'request' : 'connection';
+  const { total = {}, trend = [] } = application, unit = unitOf(application);
   if (!total.requests && !transfer(total)) return html`<span class="dim">No ${unit}s</span>`;
   const below = html`${bytes(transfer(total))}${total.errors > 0 && html`, <span class="error">${count(total.errors)} failed</span>`}`;
   return html`<div class="traffic"><${Trend} values=${trend} />${lines(plural(total.requests ?? 0, unit), below)}</div>`;

@@ -13,7 +13,9 @@ export const BLANK = {
 const KEPT_PATH = '{path}{query}';
 
 export const isDocument = ({ place }) => place === 'address' || place === 'redirect';
-export const speaksHttp = ({ place, protocol }) => place === 'redirect' || (protocol !== 'tcp' && protocol !== 'tls');
+export const speaksHttp = ({ place, protocol }) => place === 'redirect' || !['tcp', 'tls', 'udp'].includes(protocol);
+export const takesWholePort = ({ place, protocol }) => place !== 'redirect' && ['tcp', 'udp'].includes(protocol);
+export const hasChecks = ({ place, protocol }) => place !== 'redirect' && protocol !== 'udp';
 
 export const acmeStep = email => ({ document: 'defaults/acme', body: { email, 'agree-to-terms': true } });
 export const Terms = () => html`With it you accept the terms of the certificate authority, which is Let's Encrypt unless your file names another one.`;
@@ -86,7 +88,7 @@ export function flagFields(flag) {
   return { target, protocol, listenPort, domains, path, written: { domains, path, protocol, routes } };
 }
 
-const domainsOf = values => values.protocol === 'tcp' && values.place !== 'redirect' ? [] : words(values.domains);
+const domainsOf = values => takesWholePort(values) ? [] : words(values.domains);
 const pathsOf = values => speaksHttp(values) ? words(values.path).map(path => path.startsWith('/') ? path : `/${path}`) : [];
 
 export function flagOf(values) {
@@ -131,7 +133,7 @@ export function settingsOf(values, before, hashOf) {
     filters = old ? filters.flatMap(filter => filter === old ? now : filter) : [...filters.slice(0, at), ...now, ...filters.slice(at)];
   }
   const health = { ...before.health, path: http && values.checkPath || undefined, interval: values.checkInterval || undefined };
-  return { health: values.check && !redirect ? health : undefined, filters: orNothing(filters) };
+  return { health: values.check && hasChecks(values) ? health : undefined, filters: orNothing(filters) };
 }
 
 /** The keys that say where an application runs and where clients reach it, as a file has them. */

@@ -8,7 +8,7 @@ paths:
         - name: url
           in: query
           required: true
-          description: Begins with http://, https:// or tcp://. Without it, http:// is meant.
+          description: Begins with http://, https://, tcp:// or udp://. Without it, http:// is meant.
           example: http://127.0.0.1:8080/
           schema: {type: string}
         - name: method
@@ -76,7 +76,7 @@ components:
           properties:
             name: {type: string}
             address: {type: string}
-            protocol: {type: string, enum: [http, https, tcp]}
+            protocol: {type: string, enum: [http, https, tcp, udp]}
         certificate:
           type: object
           properties:

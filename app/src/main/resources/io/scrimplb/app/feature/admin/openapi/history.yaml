@@ -131,7 +131,7 @@ components:
     Usage:
       type: object
       properties:
-        requests: {type: integer, description: Connections for TCP and TLS}
+        requests: {type: integer, description: "Connections for TCP and TLS, flows for UDP"}
         errors: {type: integer}
         bytes-in: {type: integer, description: From clients}
         bytes-out: {type: integer, description: To clients}
@@ -145,7 +145,7 @@ components:
             endpoint-count: {type: integer}
             urls: {type: array, items: {type: string}, description: Links that a client can open}
             url-count: {type: integer}
-            ports: {type: array, items: {type: string}, description: "Such as 5432/tcp, if there is no link"}
+            ports: {type: array, items: {type: string}, description: "Such as 5432/tcp or 51820/udp, if there is no link"}
             machines: {$ref: "#/components/schemas/Names"}
             redirect: {type: string, description: Where it redirects all requests}
             protection: {$ref: "#/components/schemas/Protection"}
