@@ -86,6 +86,19 @@ final class ContainerLabelsTest {
     }
 
     @Test
+    void aUdpPortIsNamedByItsProtocolOrAsDockerWritesIt() {
+        ObjectNode json = container("web", "172.17.0.2", 3000, "scrimp.listen-port=8053", "scrimp.protocol=udp");
+        assertRefused(read(json), "exposes no UDP port");
+
+        json.withObject("/Config/ExposedPorts").putObject("53/udp");
+        assertThat(only(read(json)).applicationPort()).isEqualTo(53);
+        assertThat(only(read("scrimp.listen-port=8053", "scrimp.port=53/udp"))).isEqualTo(only(read(json)));
+        assertRefused(
+                read("scrimp.listen-port=8053", "scrimp.port=53/udp", "scrimp.sleep-after=1h"),
+                "sleep-after: does not work with protocol udp");
+    }
+
+    @Test
     void theNameIsThatOfTheServiceInItsProject() {
         String[] compose = {DOMAIN, "com.docker.compose.project=shop", "com.docker.compose.service=api"};
 

@@ -23,6 +23,7 @@ final class ContainerNetworksTest {
     private final ObjectNode web = container("web", "172.18.0.2", 80);
     private final List<ObjectNode> others = new ArrayList<>();
     private boolean isolated;
+    private boolean udp;
     private boolean tunnels = true;
 
     private List<String> ways(List<String> interfaces) {
@@ -34,7 +35,7 @@ final class ContainerNetworksTest {
                 .map(json -> Container.of(json, Set.of()))
                 .toList();
         return new ContainerNetworks(own, isolated, tunnels)
-                .to(all.get(0), 80, false, all).stream()
+                .to(all.get(0), 80, udp, all).stream()
                         .map(way -> way.plain() ? "port " + way.address().getPort() : AddressText.of(way.address()))
                         .distinct()
                         .toList();
@@ -63,6 +64,17 @@ final class ContainerNetworksTest {
         publish("0.0.0.0");
 
         assertThat(ways(HOST)).containsExactly("172.18.0.2:80", "172.19.0.2:80", "127.0.0.1:8080");
+    }
+
+    @Test
+    void aPublishedPortLeadsOnlyToItsOwnProtocol() {
+        isolated = true;
+        udp = true;
+        publish("127.0.0.1");
+        assertThat(ways(HOST)).isEmpty();
+
+        web.withObject("/NetworkSettings/Ports").putArray("80/udp").addObject().put("HostPort", "8081");
+        assertThat(ways(HOST)).containsExactly("127.0.0.1:8081");
     }
 
     @Test

@@ -6,11 +6,13 @@ import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -54,6 +56,30 @@ final class PortWatchTest {
 
             assertThat(EndpointProblems.cause(look(), address, true))
                     .contains("listens only on 127.0.0.1: let it listen on 127.0.0.2");
+        }
+    }
+
+    @Test
+    void aUdpPortCountsOnlyIfAProgramOfThisMachineListensThereByUdp() throws IOException {
+        PortWatch<InetSocketAddress> udp = new PortWatch<>(at -> new PortWatch.Place(List.of(at), true), false);
+        InetSocketAddress elsewhere = new InetSocketAddress("198.51.100.7", 53);
+        Supplier<Set<InetSocketAddress>> silent = () -> {
+            for (int i = 0; i < 2; i++) {
+                nanos += PortWatch.PERIOD.toNanos();
+                udp.look(Set.of(address, elsewhere), nanos).join();
+            }
+            return udp.silent().keySet();
+        };
+        try (ServerSocketChannel tcp = listen(address);
+                DatagramChannel program = DatagramChannel.open()) {
+            assertThat(silent.get()).containsExactly(address);
+            assertThat(tcp.accept()).isNull();
+
+            program.bind(address);
+            assertThat(silent.get()).isEmpty();
+
+            program.connect(new InetSocketAddress("127.0.0.1", 9));
+            assertThat(silent.get()).as("a client").containsExactly(address);
         }
     }
 

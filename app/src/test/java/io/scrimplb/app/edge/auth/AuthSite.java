@@ -152,7 +152,8 @@ final class AuthSite implements AutoCloseable {
                         TimeoutSpec.defaults(),
                         config.trustedProxies().stream().map(Object::toString).toList(),
                         Duration.ZERO,
-                        config.logins()),
+                        config.logins(),
+                        Optional.empty()),
                 Set.of()));
         return apply();
     }

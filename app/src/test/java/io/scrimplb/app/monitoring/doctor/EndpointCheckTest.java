@@ -42,6 +42,22 @@ class EndpointCheckTest {
     }
 
     @Test
+    void aUdpPortIsNeitherTriedNorCalledFine() throws Exception {
+        try (RefusingAddress refusing = RefusingAddress.open()) {
+            var vpn = new ApplicationStatus(
+                    "vpn",
+                    "udp",
+                    List.of(),
+                    application("vpn", "127.0.0.1:" + refusing.port()).endpoints(),
+                    null);
+
+            assertThat(EndpointCheck.run(List.of(vpn), Set.of()))
+                    .extracting(Diagnosis::level)
+                    .containsExactly(Level.UNKNOWN);
+        }
+    }
+
+    @Test
     void anEjectionBehindATunnelSaysNothingAboutAnotherApplicationAtThatPort() {
         String address = "[100:0:0:0:1:2:3:4]:3000";
         var ejected = new EndpointStatus(

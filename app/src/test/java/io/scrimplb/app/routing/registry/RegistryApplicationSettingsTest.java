@@ -71,7 +71,8 @@ final class RegistryApplicationSettingsTest {
                         TimeoutSpec.defaults(),
                         List.of(),
                         Duration.ofMinutes(10),
-                        List.of()),
+                        List.of(),
+                        Optional.empty()),
                 Set.of(),
                 shared));
         return cluster;

@@ -345,6 +345,10 @@ public final class TestCluster {
         return application(name, ApplicationProtocol.TCP, port, List.of("/"));
     }
 
+    public static Application udp(String name, int port) {
+        return application(name, ApplicationProtocol.UDP, port, List.of("/"));
+    }
+
     public static Application application(
             String name, ApplicationProtocol protocol, @Nullable Integer port, List<String> paths, String... domains) {
         return new Application(name, List.of(domains), paths, port, 3000, protocol, null, 100, ApplicationOptions.NONE);

@@ -11,6 +11,7 @@ import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.time.Instant;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -67,6 +69,34 @@ class ParentPortsTest {
         cluster.pass(ParentPorts.KEEP);
         serve(ports, "b");
         assertThat(ports.ports()).containsOnlyKeys(new ParentPorts.Key("b", ""));
+    }
+
+    @Test
+    void parentsGetAUdpPortUnlessItsFiltersNeedTheClientsAddress() {
+        ParentPorts ports = new ParentPorts(PortRange.of(20_000), HERE, Map.of());
+        cluster.announce("host", TestCluster.udp("vpn", 8500));
+        Supplier<List<ListenerSpec>> listeners = () -> ports
+                .extend(
+                        cluster.registry.spec(),
+                        cluster.registry.served(),
+                        TestCluster.NO_CERTIFICATES.fallback(),
+                        cluster.clock.instant())
+                .listeners()
+                .stream()
+                .filter(one -> one.forParents().isPresent())
+                .toList();
+        Supplier<BranchAnnouncement> announced =
+                () -> BranchAnnouncement.of(cluster.member("lb"), cluster.registry.served(), ports.ports(), Map.of());
+
+        assertThat(listeners.get()).singleElement().isInstanceOf(UdpListenerSpec.class);
+        assertThat(announced.get().applications())
+                .extracting(one -> one.protocol() + " " + one.listenPort() + " " + one.applicationPort())
+                .containsExactly("UDP 8500 20000");
+
+        cluster.decide("applications", "vpn", "{'filters': [{'allow': 'private'}]}");
+        assertThat(listeners.get()).isEmpty();
+        assertThat(announced.get().applications()).isEmpty();
+        assertThat(announced.get().problems()).singleElement().asString().contains("at the top instead");
     }
 
     @Test
