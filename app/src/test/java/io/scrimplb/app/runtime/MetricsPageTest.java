@@ -23,6 +23,7 @@ import io.scrimplb.app.store.StoreStatus;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.EndpointFact;
 import io.scrimplb.proxy.telemetry.ErrorCause;
@@ -89,6 +90,9 @@ class MetricsPageTest {
         ListenerCounters listener = new ListenerCounters("443", 1);
         for (HandshakeResult result : HandshakeResult.values()) {
             listener.handshake(0, result);
+        }
+        for (DropReason reason : DropReason.values()) {
+            listener.dropped(0, reason);
         }
         traffic.listeners.add(listener);
         Map<EndpointFact, Instant> facts = new EnumMap<>(EndpointFact.class);
