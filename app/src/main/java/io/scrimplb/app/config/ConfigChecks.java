@@ -28,6 +28,8 @@ final class ConfigChecks {
     /** Entries in one list of filters. */
     private static final int MAX_FILTERS = 32;
 
+    private static final String NOT_FOR_UDP = "does not work with protocol udp; remove it";
+
     private final ProblemList problems;
 
     ConfigChecks(ProblemList problems) {
@@ -163,9 +165,11 @@ final class ConfigChecks {
         if (application.is(ApplicationSchema.PATHS, paths -> !List.of("/").containsAll(paths))) {
             misfits.add(ApplicationSchema.PATHS);
         }
-        misfits.stream()
-                .filter(application::has)
-                .forEach(key -> problems.add(application, key, "does not work with protocol udp; remove it"));
+        misfits.stream().filter(application::has).forEach(key -> problems.add(application, key, NOT_FOR_UDP));
+        application
+                .find(TimeoutSchema.OWN_TIMEOUTS)
+                .filter(own -> own.has(TimeoutSchema.OWN_FIRST_BYTE))
+                .ifPresent(own -> problems.add(own, TimeoutSchema.OWN_FIRST_BYTE, NOT_FOR_UDP));
     }
 
     /** Load balancers refuse an announcement with longer settings. Those of static-backends are not announced. */

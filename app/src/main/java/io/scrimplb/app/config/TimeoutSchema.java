@@ -30,7 +30,7 @@ final class TimeoutSchema {
                     "tunnel-idle",
                     LONG_TIMEOUT,
                     "Time that a WebSocket or TCP connection may be idle in both directions, or that an application may"
-                            + " pause within a response.")
+                            + " pause within a response. In an application with protocol udp, the idle time of a [flow](udp.md#flows).")
             .defaultsTo("1h");
     static final Key<Duration> TENANT_MAXIMUM = Key.of(
                     "tenant-maximum",
@@ -40,7 +40,7 @@ final class TimeoutSchema {
             .defaultsTo("10m");
 
     private static final Key<Duration> OWN_CONNECT = CONNECT.inherited();
-    private static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();
+    static final Key<Duration> OWN_FIRST_BYTE = FIRST_BYTE.inherited();
     private static final Key<Duration> OWN_TUNNEL_IDLE = TUNNEL_IDLE.inherited();
 
     static final Key<Values> OWN_TIMEOUTS = Key.of(

@@ -3,6 +3,11 @@ package io.scrimplb.app.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.membership.ApplicationProtocol;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 /** The keys that an application with the protocol udp can have. */
 final class UdpConfigTest {
     private static AnnouncedApplication read(String keys) throws ConfigException {
@@ -32,6 +37,7 @@ final class UdpConfigTest {
                 "'health': {}",
                 "'proxy-protocol': 'v2'",
                 "'sticky': true",
+                "'timeouts': {'first-byte': '5s'}",
                 "'queue-size': 5",
                 "'compress': true",
                 "'hsts': {'max-age': '1h'}",
@@ -50,7 +56,7 @@ final class UdpConfigTest {
 
     @Test
     void filtersForClientsAndBalancingAreAccepted() throws ConfigException {
-        assertThat(read("'filters': [{'allow': 'private'}], 'balance': 'hash', 'weight': 5")
+        assertThat(read("'filters': [{'allow': 'private'}], 'balance': 'hash', 'timeouts': {'tunnel-idle': '5s'}")
                         .application()
                         .options()
                         .settings())
