@@ -30,7 +30,7 @@ final class MetricsPage {
         |---|---|
         | `app` | the application; `none` for requests that no application got |
         | `backend` | the endpoint, by its address |
-        | `listener` | the listen port |
+        | `listener` | the listen port, such as `443` or `51820/udp` |
         | `certificate` | the certificate, as the status names it; `acme` for the automatic certificate that expires first |
         | `provider` | where the addresses of load balancers are stored |
         | `group` | what [the orchestrator](orchestrator.md) scales: `load balancers`, or `application` and its name |

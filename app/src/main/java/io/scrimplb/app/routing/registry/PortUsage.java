@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a listen port is used for: HTTP, TCP or TLS passthrough. The best rank decides. Among equal ranks the port keeps its
+ * What a listen port is used for: HTTP, TCP or TLS passthrough; a UDP port has only one use. The best rank decides. Among equal ranks the port keeps its
  * use while somebody needs it, so a TCP application that waits for the port does not break HTTP applications that came after
  * it and are served. Claims of members with join tokens count only where nobody else claims the port, and only if they are not
  * refused.
@@ -20,6 +20,7 @@ import org.jspecify.annotations.Nullable;
  * rule.
  */
 final class PortUsage {
+    private final ListenPort port;
     private final int number;
     /** Number of claims of each claimant, in order of priority. */
     private final Map<RouteSet.Kind, TreeMap<Claimant, Integer>> byKind = new EnumMap<>(RouteSet.Kind.class);
@@ -31,8 +32,12 @@ final class PortUsage {
     /** The claimant that decided the use; null while nobody needs the port. */
     private @Nullable Claimant holder;
 
-    PortUsage(int number, ClaimPolicy policy) {
-        this.number = number;
+    /** Why no application gets all of it. */
+    private Optional<String> reserved = Optional.empty();
+
+    PortUsage(ListenPort port, ClaimPolicy policy) {
+        this.port = port;
+        this.number = port.number();
         this.policy = policy;
         for (RouteSet.Kind kind : RouteSet.Kind.values()) {
             byKind.put(kind, new TreeMap<>());
@@ -40,11 +45,12 @@ final class PortUsage {
     }
 
     PortUsage copy() {
-        PortUsage copy = new PortUsage(number, policy);
+        PortUsage copy = new PortUsage(port, policy);
         byKind.forEach((kind, claimants) -> copy.claimants(kind).putAll(claimants));
         copy.passedOn.addAll(passedOn);
         copy.use = use;
         copy.holder = holder;
+        copy.reserved = reserved;
         return copy;
     }
 
@@ -54,8 +60,8 @@ final class PortUsage {
                 || !claimants(RouteSet.Kind.PASSTHROUGH).isEmpty();
     }
 
-    int number() {
-        return number;
+    ListenPort port() {
+        return port;
     }
 
     /** Replaces the policy. Call {@link #settle(String, List)} for every host and then {@link #settle()} after it. */
@@ -110,7 +116,7 @@ final class PortUsage {
         RouteSet.Kind best = RouteSet.Kind.HTTP;
         Claimant first = firstOf(best, firsts);
         for (RouteSet.Kind other : RouteSet.Kind.values()) {
-            Claimant candidate = policy.isHttpOnly(number) || other == best ? null : firstOf(other, firsts);
+            Claimant candidate = policy.isHttpOnly(port) || other == best ? null : firstOf(other, firsts);
             if (candidate != null && (first == null || hasPriority(candidate, other, first, best))) {
                 best = other;
                 first = candidate;
@@ -129,14 +135,27 @@ final class PortUsage {
         return isInUseAs(kind) || one.compareTo(other) < 0;
     }
 
+    /** @param reason as {@link ReservedPorts#reason} */
+    void reserve(Optional<String> reason) {
+        reserved = reason;
+    }
+
+    private boolean isWithheld(RouteSet.Kind kind) {
+        return kind.takesWholePort() && reserved.isPresent();
+    }
+
+    boolean isInUse() {
+        return holder != null;
+    }
+
     private boolean isInUseAs(RouteSet.Kind kind) {
-        return holder != null && kind == use;
+        return isInUse() && kind == use;
     }
 
     /** Where HTTP is decrypted, passthrough needs the same kind of port. */
     private @Nullable Claimant firstOf(RouteSet.Kind kind, Map<RouteSet.Kind, Claimant> firsts) {
         Claimant first = firsts.get(kind);
-        if (!policy.tls().terminates(number) || kind == RouteSet.Kind.TCP) {
+        if (!policy.tls().terminates(number) || kind.takesWholePort()) {
             return first;
         }
         if (kind == RouteSet.Kind.PASSTHROUGH) {
@@ -168,9 +187,11 @@ final class PortUsage {
         }
     }
 
-    /** The application that gets all connections to the port, if it is a TCP port. */
-    Optional<String> tcpHolder() {
-        return use == RouteSet.Kind.TCP ? Optional.ofNullable(holder).map(Claimant::application) : Optional.empty();
+    /** The application that gets all that arrives at the port, if one does. */
+    Optional<String> wholeHolder() {
+        return use.takesWholePort() && !isWithheld(use)
+                ? Optional.ofNullable(holder).map(Claimant::application)
+                : Optional.empty();
     }
 
     /** Whether the listener speaks TLS, either to decrypt or to read the requested name. */
@@ -184,11 +205,12 @@ final class PortUsage {
 
     /** Whether the port forwards what arrives for a host in this way. */
     boolean forwards(RouteSet.Kind kind, String host) {
-        return kind
-                == switch (use) {
-                    case HTTP -> passedOn.contains(host) ? RouteSet.Kind.PASSTHROUGH : RouteSet.Kind.HTTP;
-                    case TCP, PASSTHROUGH -> use;
-                };
+        return !isWithheld(kind)
+                && kind
+                        == switch (use) {
+                            case HTTP -> passedOn.contains(host) ? RouteSet.Kind.PASSTHROUGH : RouteSet.Kind.HTTP;
+                            case TCP, UDP, PASSTHROUGH -> use;
+                        };
     }
 
     /**
@@ -198,24 +220,30 @@ final class PortUsage {
      * @return the end of a sentence
      */
     String obstacle(RouteClaim claim, String host, List<RouteClaim> claims) {
-        RouteSet.Kind present = claim.kind() != RouteSet.Kind.TCP && forwards(RouteSet.Kind.PASSTHROUGH, host)
+        if (isWithheld(claim.kind())) {
+            return reserved.orElseThrow();
+        }
+        RouteSet.Kind present = !claim.kind().takesWholePort() && forwards(RouteSet.Kind.PASSTHROUGH, host)
                 ? RouteSet.Kind.PASSTHROUGH
                 : use;
         RouteClaim sameHost = ClaimTable.first(claims, number, present);
         Claimant first = sameHost == null ? holder : sameHost.claimant();
-        String port = "port " + number;
+        String called = "port " + port;
         if (first == null) {
-            return port + " is reserved for HTTP; give it a listen-port of its own";
+            return called + " is reserved for HTTP; give it a listen-port of its own";
         }
-        boolean wholePort = claim.kind() == RouteSet.Kind.TCP;
+        boolean wholePort = claim.kind().takesWholePort();
         String application = "application " + first.application();
         return switch (present) {
-            case TCP -> port + " is forwarded as tcp for " + application;
+            case TCP -> called + " is forwarded as tcp for " + application;
+            case UDP -> called + " is used by " + application;
             case PASSTHROUGH ->
-                wholePort ? port + " is used by " + application : application + " gets its TLS connections undecrypted";
+                wholePort
+                        ? called + " is used by " + application
+                        : application + " gets its TLS connections undecrypted";
             case HTTP ->
                 wholePort
-                        ? port + " is an HTTP port in use by " + application
+                        ? called + " is an HTTP port in use by " + application
                         : application + " is served there by HTTP";
         };
     }
