@@ -30,6 +30,8 @@ import java.util.concurrent.TimeUnit;
 final class Http3Flood implements AutoCloseable {
     private static final int PACKETS_OF_A_SENDER = 25;
     private static final int STREAMS = 100;
+    /** A load balancer without room does not answer. */
+    private static final int REFUSED_SECONDS = 2;
 
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final QuicSslContext tls = QuicSslContextBuilder.forClient()
@@ -68,7 +70,10 @@ final class Http3Flood implements AutoCloseable {
      * @return false if it got no connection
      */
     boolean streams(String uploadPath, String downloadPath) throws InterruptedException {
-        Future<QuicChannel> connected = connect(socket(true)).await();
+        Future<QuicChannel> connected = connect(socket(true));
+        if (!connected.await(REFUSED_SECONDS, TimeUnit.SECONDS)) {
+            return false;
+        }
         for (int i = 0; i < STREAMS && connected.isSuccess(); i++) {
             boolean uploads = i % 4 != 0;
             Future<QuicStreamChannel> opened = Http3.newRequestStreamBootstrap(connected.getNow(), new Silent())

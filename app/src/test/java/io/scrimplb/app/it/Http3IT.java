@@ -6,6 +6,7 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.app.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
@@ -113,7 +114,7 @@ class Http3IT {
 
     private HttpClientConnection.Reply byTcp() throws IOException {
         try (HttpClientConnection connection = HttpClientConnection.tls(port, HOST, TRUST)) {
-            return connection.get(HOST, "/");
+            return connection.get(HOST + ":" + port, "/");
         }
     }
 
@@ -368,11 +369,12 @@ class Http3IT {
         try (Http3Flood flood = new Http3Flood(port, HOST)) {
             flood.firstPackets(TestSize.of(2_000, 5_000));
             Figures.tell("resident after first packets", memory.mostKiB() / 1024 + " MB, idle " + idleKiB / 1024);
-            int connections = 0;
-            for (int i = 0; i < TestSize.of(20, 40); i++) {
-                connections += flood.streams("/stuck", "/large") ? 1 : 0;
+            Waiting.until("the flood gets a connection", () -> flood.streams("/stuck", "/large"));
+            int connections = 1;
+            while (connections < TestSize.of(20, 40) && flood.streams("/stuck", "/large")) {
+                connections++;
             }
-            assertThat(connections).isPositive();
+            Figures.tell("connections with 100 streams", "" + connections);
             long answered = honest.answered();
             Waiting.until("clients by TCP get a hundred answers more", () -> honest.answered() >= answered + 100);
             honest.close();
@@ -380,7 +382,10 @@ class Http3IT {
 
         Figures.tell("resident after streams", memory.mostKiB() / 1024 + " MB; by TCP " + honest);
         assertThat(honest.failures()).hasSizeLessThanOrEqualTo((int) honest.answered() / 100);
-        assertThat(memory.mostKiB()).isLessThanOrEqualTo(MEMORY_BYTES / 1024);
+        // An idle process has more or less of its files resident, so only the growth is steady. Native memory gets no
+        // more room.
+        MemoryPlan plan = MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(MEMORY_BYTES), 0);
+        assertThat((memory.mostKiB() - idleKiB) * 1024).isLessThan(plan.heapBytes() / 2 + plan.bufferBytes());
         assertThat(balancer.process().stderr()).noneMatch(line -> line.contains("OutOf"));
         Waiting.until("HTTP/3 serves again", () -> request("/hello").text().equals("hello stranger"));
     }

@@ -40,6 +40,22 @@ public record ClientAddresses(
                 header != null && header.relayed());
     }
 
+    /** Whether the client is another host, and has an address that is routed in the Internet. */
+    public boolean isFromTheInternet() {
+        if (client == null || local == null || client.getAddress().equals(local.getAddress())) {
+            return false;
+        }
+        InetAddress address = client.getAddress();
+        byte[] bytes = address.getAddress();
+        // 2000::/3 has all public IPv6 addresses. VPNs such as Tailscale use 100.64.0.0/10.
+        return address instanceof Inet6Address
+                ? (bytes[0] & 0xe0) == 0x20
+                : !(address.isLoopbackAddress()
+                        || address.isSiteLocalAddress()
+                        || address.isLinkLocalAddress()
+                        || (bytes[0] == 100 && (bytes[1] & 0xc0) == 64));
+    }
+
     /** Identifies a client: an IPv4 address, or an IPv6 network of 64 bits. */
     public static long network(InetAddress address) {
         byte[] bytes = address.getAddress();

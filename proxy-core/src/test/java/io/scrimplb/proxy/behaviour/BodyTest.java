@@ -29,6 +29,9 @@ class BodyTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
 
+    /** More than the buffers and windows on the way can hold. */
+    int echoedBytes = 8 << 20;
+
     static Stream<Arguments> sizes() {
         return Stream.of(Transport.NIO, Transport.EPOLL, Transport.IO_URING)
                 .flatMap(transport -> Stream.of(0, 1, 4 << 10, 64 << 10, 1 << 20, 50 << 20)
@@ -152,7 +155,7 @@ class BodyTest {
     @EveryTransport
     void aBodyBothWaysAtOnceArrivesWhole(Transport transport) throws Exception {
         // An echo that responds while it still reads. Neither direction may wait for the end of the other.
-        int size = 8 << 20;
+        int size = echoedBytes;
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n");
             ChunkedOutput out = new ChunkedOutput(exchange.out());

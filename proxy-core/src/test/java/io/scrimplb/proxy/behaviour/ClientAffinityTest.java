@@ -60,7 +60,8 @@ class ClientAffinityTest {
         proxy.start(web(STICKY, a, b, c));
         RawResponse first = get(proxy.entry(), "/");
         assertThat(first.head().value("Set-Cookie"))
-                .matches("scrimp-app=[A-Za-z0-9_-]{22}; Path=/; HttpOnly; SameSite=Lax");
+                .matches("scrimp-app=[A-Za-z0-9_-]{22}; Path=/; HttpOnly; SameSite=Lax"
+                        + (proxy.scheme().equals("https") ? "; Secure" : ""));
 
         for (int i = 0; i < 6; i++) {
             RawResponse next = get(proxy.entry(), "/", "Cookie: other=1; " + cookieOf(first) + "; last=2");

@@ -97,7 +97,7 @@ class HeaderForwardingTest {
 
         MessageHead head = endpoint.next().head();
         assertThat(head.all("X-Forwarded-For")).containsExactly("127.0.0.1");
-        assertThat(head.all("X-Forwarded-Proto")).containsExactly("http");
+        assertThat(head.all("X-Forwarded-Proto")).containsExactly(proxy.scheme());
         assertThat(head.all("X-Forwarded-Host")).containsExactly("Blog.example.com:" + port);
         assertThat(head.all("X-Forwarded-Port")).containsExactly(Integer.toString(port));
         assertThat(head.all("X-Request-Id")).hasSize(1);
@@ -131,7 +131,7 @@ class HeaderForwardingTest {
         MessageHead head = forwardedFromTrusted();
 
         assertThat(head.all("X-Forwarded-For")).containsExactly("127.0.0.1");
-        assertThat(head.all("X-Forwarded-Proto")).containsExactly("http");
+        assertThat(head.all("X-Forwarded-Proto")).containsExactly(proxy.scheme());
         assertThat(head.all("X-Forwarded-Host")).containsExactly("a.test");
     }
 

@@ -1,9 +1,17 @@
 package io.scrimplb.proxy.behaviour;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.scrimplb.proxy.ProxyOptions.Transport;
-import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.proxy.partners.BodyBytes;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.QuicPeer;
+import io.scrimplb.proxy.partners.RawClient;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.provider.Arguments;
 
 /** Runs the behaviour tests with HTTP/3 clients. Leaves out tests that have no meaning in HTTP/3 or an own version elsewhere. WebSocketTest does not run, because WebSockets stay on TCP. */
@@ -11,12 +19,14 @@ class Http3SuitesTest {
     @Nested
     class Bodies extends BodyTest {
         {
+            // The search for leaks makes each packet slow, so bodies are smaller.
+            echoedBytes = 512 << 10;
             proxy.overHttp3();
         }
 
         static Stream<Arguments> sizes() {
-            return Stream.of(Transport.EPOLL, Transport.IO_URING)
-                    .flatMap(transport -> Stream.of(0, 64 << 10, 3 << 20)
+            return Stream.of(Transport.AUTO)
+                    .flatMap(transport -> Stream.of(0, 64 << 10, 1 << 20)
                             .flatMap(size -> Stream.of(
                                     Arguments.of(transport, size, false), Arguments.of(transport, size, true))));
         }
@@ -27,6 +37,10 @@ class Http3SuitesTest {
 
         @Override
         void aLargeDownloadIsCountedExactlyIfItsEndpointResets(Transport transport) {}
+
+        /** It moves 18 MB to test the connection to the endpoint, which is the same as with HTTP/2. */
+        @Override
+        void bytesBeyondTheLengthOfALargeDownloadAreNotTheNextResponse(Transport transport) {}
     }
 
     @Nested
@@ -49,7 +63,7 @@ class Http3SuitesTest {
         /** Without the gateway, which does not notice that its client leaves. */
         @Override
         AutoCloseable sendWaiting() throws Exception {
-            H2Client client = H2Client.connect(proxy.web());
+            QuicPeer client = new QuicPeer(proxy.address(SpecBuilder.WEB + "/http3"), "localhost");
             client.get("a.test", "/wait");
             return client;
         }
@@ -123,6 +137,16 @@ class Http3SuitesTest {
         {
             proxy.overHttp3();
         }
+
+        /** These come back in clear text, which a listener with HTTP/3 does not take. */
+        @Override
+        void aRequestThatComesBackIsRefusedAfterAFewRounds() {}
+
+        @Override
+        void soIsOneThatComesBackByHttp2() {}
+
+        @Override
+        void soIsAnUpgradeThatComesBack() {}
     }
 
     @Nested
@@ -131,7 +155,7 @@ class Http3SuitesTest {
             proxy.overHttp3();
         }
 
-        /** See Http3AbuseTest for slow header blocks. */
+        /** See QuicTest for incomplete heads. */
         @Override
         void aHeadThatStallsIs408AndTheConnectionEnds() {}
 
@@ -142,19 +166,31 @@ class Http3SuitesTest {
         void theTimeForAHeadBeginsAnewWithEachRequest() {}
     }
 
+    /** In place of BackPressureTest, whose bodies are too large. QuicTest has the other direction. */
     @Nested
-    class BackPressure extends BackPressureTest {
+    class BackPressure {
+        @RegisterExtension
+        final ProxyFixture proxy = new ProxyFixture();
+
         {
             proxy.overHttp3();
         }
 
-        /** In HTTP/3, the number of streams is limited instead. */
-        @Override
-        void pipelinedRequestsBehindASlowOneAreNotReadWithoutBound(Transport transport) {}
+        @Test
+        void aClientThatStopsReadingStopsTheEndpoint() throws Exception {
+            long size = 64L << 20;
+            AtomicLong written = new AtomicLong();
+            HttpEndpoint endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> {
+                exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: " + size + "\r\n\r\n");
+                BodyBytes.write(exchange.out(), 7, size, written::set);
+            }));
+            proxy.start(SpecBuilder.webTo(endpoint.address()));
+            RawClient client = proxy.with(RawClient.connect(proxy.entry(), BodyBytes.SMALL_SOCKET_BUFFER));
 
-        /** See Http2FlowTest for windows. */
-        @Override
-        void aClientThatStopsReadingStopsTheEndpoint(Transport transport, boolean chunked) {}
+            client.head("GET / HTTP/1.1", "Host: a.test").responseHead();
+
+            assertThat(Plateau.of(written)).isLessThan(size / 2);
+        }
     }
 
     @Nested
@@ -163,7 +199,7 @@ class Http3SuitesTest {
             proxy.overHttp3();
         }
 
-        /** The number of bytes and the protocol's name differ; see Http2Test. */
+        /** The number of bytes and the protocol's name differ. */
         @Override
         void connectionsAndBytesOfAListenerAreExact() {}
 
@@ -173,10 +209,16 @@ class Http3SuitesTest {
         @Override
         void aRecordOfAMalformedRequestSaysSo() {}
 
+        /** It sends a request that only HTTP/1.1 can express. */
         @Override
         void failuresAreCountedByCause() {}
 
+        /** The gateway does not notice that its client leaves; see QuicTest for cancelled requests. */
         @Override
         void aRecordOfAClientThatLeftSaysSo() {}
+
+        /** Not for HTTP/3. */
+        @Override
+        void bytesOfAConnectionThatTurnsToHttp2AreCountedOnce() {}
     }
 }

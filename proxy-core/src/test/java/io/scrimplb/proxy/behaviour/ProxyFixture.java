@@ -184,6 +184,11 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
         assertThat(apply(spec.build())).isEmpty();
     }
 
+    /** That of the clients of {@link #entry}: http or https. */
+    String scheme() {
+        return byTls ? "https" : "http";
+    }
+
     /** Whether {@link #start} was not called yet. */
     boolean isNew() {
         return server == null;

@@ -59,7 +59,7 @@ public final class H3Gateway implements Gateway {
 
     /** @param proxy current UDP address of the proxy; empty after it is gone, while the test's clients may still connect */
     public H3Gateway(Supplier<Optional<InetSocketAddress>> proxy) {
-        this.accepting = AcceptingSocket.start("H3Gateway", (socket, number) -> {
+        this.accepting = AcceptingSocket.start("H3Gateway", WINDOW_BYTES, (socket, number) -> {
             Optional<InetSocketAddress> there = proxy.get();
             if (there.isPresent()) {
                 serve(socket, there.get());
@@ -171,7 +171,11 @@ public final class H3Gateway implements Gateway {
                 }
                 write(stream, trailers, response);
             }
-            stream.shutdownOutput();
+            if (wanted) {
+                stream.shutdownOutput();
+            } else {
+                stream.shutdownOutput(Http3ErrorCode.H3_NO_ERROR.code());
+            }
         }
 
         /** Waits until the windows take the frame. False if the proxy does not want it. */
