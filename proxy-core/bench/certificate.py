@@ -22,8 +22,8 @@ def make(directory: Path) -> Certificate:
     made = Certificate(directory / "chain.pem", directory / "key.pem", directory / "both.pem")
     command = [tools.path_of("openssl"), "req", "-x509", "-nodes", "-days", "2", "-subj", f"/CN={HOST}"]
     command += ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1"]
-    # wrk asks for the address by SNI, h2load for the name.
-    command += ["-addext", f"subjectAltName=DNS:{HOST},IP:127.0.0.1"]
+    # wrk asks for the address by SNI, h2load for the name, and gtlsclient for localhost.
+    command += ["-addext", f"subjectAltName=DNS:{HOST},DNS:localhost,IP:127.0.0.1"]
     command += ["-keyout", str(made.key), "-out", str(made.chain)]
     result = subprocess.run(command, capture_output=True, text=True, timeout=30)
     if result.returncode:

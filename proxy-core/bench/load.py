@@ -100,7 +100,7 @@ class Load:
     ) -> tuple[Figures, int]:
         """gtlsclient tells no figures, so there is no latency. What did not reach the origin counts as an error."""
         command = [tools.path_of("gtlsclient"), "--quiet", "--exit-on-all-streams-close", "--timeout=5s"]
-        command += [f"--nstreams={_HTTP3_REQUESTS}", f"--sni={HOST}", "127.0.0.1", str(port)]
+        command += [f"--nstreams={_HTTP3_REQUESTS}", "127.0.0.1", str(port)]
         command += [f"https://{HOST}:{port}{scenario.path}"]
         client = f"while kill -0 $timer 2>/dev/null; do {shlex.join(command)}; echo CLOSED; done & "
         script = f"sleep {seconds} & timer=$!; {client * scenario.connections} wait"

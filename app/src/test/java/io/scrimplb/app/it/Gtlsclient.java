@@ -28,7 +28,6 @@ final class Gtlsclient implements AutoCloseable {
                 "--no-http-dump",
                 "--handshake-timeout=" + Scrimp.PATIENCE.toSeconds() + "s",
                 "--timeout=" + Scrimp.PATIENCE.toSeconds() + "s",
-                "--sni=" + host,
                 "--download=" + own));
         command.addAll(List.of(options));
         command.addAll(List.of("127.0.0.1", "" + port, "https://" + host + ":" + port + path));

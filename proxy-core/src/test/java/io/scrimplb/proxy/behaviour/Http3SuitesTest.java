@@ -164,6 +164,10 @@ class Http3SuitesTest {
 
         @Override
         void theTimeForAHeadBeginsAnewWithEachRequest() {}
+
+        /** Its client speaks HTTP/2. */
+        @Override
+        void aClientWithAClosedWindowTimesOutWhateverItSends() {}
     }
 
     /** In place of BackPressureTest, whose bodies are too large. QuicTest has the other direction. */
