@@ -66,7 +66,7 @@ final class LinkMonitor {
     private static final long BROKEN_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /**
-     * The same for a member with which there never was a direct connection. If it is behind NAT, only it can make one. It may pause for a
+     * A member with which there never was a direct connection gets so long before that is reported. If it is behind NAT, only it can make one. It may pause for a
      * second before it dials again, and the first TLS handshakes of a process that has just started can take several more.
      */
     private static final long NEVER_LINKED_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -156,7 +156,10 @@ final class LinkMonitor {
         }
         for (BrokenLink link : relayed) {
             Member member = link.member();
-            if (broken.stream().noneMatch(known -> known.member().equals(member))) {
+            if (link.confirmed()
+                    && broken.stream()
+                            .noneMatch(
+                                    known -> known.confirmed() && known.member().equals(member))) {
                 LOG.warn(
                         "the link to {} at {} is broken; another member relays the cluster's messages",
                         member.name(),
@@ -204,9 +207,11 @@ final class LinkMonitor {
             if (direct == null) {
                 connector.dial(peer.advertised());
             }
-            if (now - connection.openedNanos() > (linked.contains(peer.id()) ? BROKEN_NANOS : NEVER_LINKED_NANOS)) {
+            if (now - connection.openedNanos() > BROKEN_NANOS) {
+                boolean confirmed = linked.contains(peer.id()) || now - connection.openedNanos() > NEVER_LINKED_NANOS;
                 Role relay = connection.isRelayedByLoadBalancer() ? Role.LOAD_BALANCER : Role.BACKEND;
-                MemberAddress.decode(peer.address()).ifPresent(member -> relayed.add(new BrokenLink(member, relay)));
+                MemberAddress.decode(peer.address())
+                        .ifPresent(member -> relayed.add(new BrokenLink(member, relay, confirmed)));
             }
         }
     }

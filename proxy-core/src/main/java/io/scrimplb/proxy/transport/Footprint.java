@@ -28,7 +28,7 @@ public final class Footprint {
     public static final int STREAM = 800;
 
     /** A QUIC connection with its TLS state and the control streams of HTTP/3. Most of it comes from the C library. */
-    public static final int QUIC = 64_000;
+    public static final int QUIC = 48_000;
 
     /** More during a QUIC handshake. */
     public static final int QUIC_HANDSHAKE = 32_000;

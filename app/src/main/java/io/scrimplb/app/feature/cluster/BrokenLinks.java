@@ -3,6 +3,7 @@ package io.scrimplb.app.feature.cluster;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Problems;
 import io.scrimplb.membership.AddressText;
+import io.scrimplb.membership.BrokenLink;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.Role;
@@ -27,6 +28,7 @@ public final class BrokenLinks implements Supplier<List<Problem>> {
                 .ifPresent(cluster -> problems.set(
                         "link",
                         cluster.brokenLinks().stream()
+                                .filter(BrokenLink::confirmed)
                                 .map(link -> message(cluster.view().self(), link.member()))
                                 .sorted()
                                 .toList()));
