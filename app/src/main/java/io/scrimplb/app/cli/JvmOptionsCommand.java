@@ -1,6 +1,7 @@
 package io.scrimplb.app.cli;
 
 import io.scrimplb.app.config.ConfigException;
+import io.scrimplb.app.config.LoadBalancerConfig;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.process.jvm.ClassDataArchive;
 import io.scrimplb.app.process.jvm.MemoryPlan;
@@ -71,20 +72,21 @@ final class JvmOptionsCommand implements Callable<Integer> {
     @Override
     public Integer call() throws Exception {
         Role asked = role.getValue();
-        List<String> options =
-                new ArrayList<>(MemoryPlan.ofThisMachine(asked, limit(asked)).options());
+        List<String> options = new ArrayList<>(plan(asked).options());
         options.addAll(archive(archives.getValue()));
         options.forEach(context.out()::println);
         return ExitCode.OK;
     }
 
     /** A backend needs the same memory everywhere. */
-    private OptionalLong limit(Role asked) throws ConfigException {
+    private MemoryPlan plan(Role asked) throws ConfigException {
         if (asked == Role.BACKEND) {
-            return OptionalLong.empty();
+            return MemoryPlan.ofThisMachine(asked, OptionalLong.empty());
         }
         LoadedConfig config = context.loader().load(flags.request(Optional.of(asked)));
-        return config.config().loadBalancer().limits().memoryBytes();
+        LoadBalancerConfig own = config.config().loadBalancer();
+        MemoryPlan plan = MemoryPlan.ofThisMachine(asked, own.limits().memoryBytes());
+        return own.tls().http3() ? plan.withHttp3() : plan;
     }
 
     /** A process starts without an archive too, so its options are printed in any case. */

@@ -15,6 +15,7 @@ import io.netty.handler.codec.http3.DefaultHttp3DataFrame;
 import io.netty.handler.codec.http3.DefaultHttp3HeadersFrame;
 import io.netty.handler.codec.http3.Http3;
 import io.netty.handler.codec.http3.Http3ClientConnectionHandler;
+import io.netty.handler.codec.http3.Http3ErrorCode;
 import io.netty.handler.codec.http3.Http3HeadersFrame;
 import io.netty.handler.codec.quic.QuicChannel;
 import io.netty.handler.codec.quic.QuicSslContext;
@@ -24,6 +25,8 @@ import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import io.netty.util.concurrent.Future;
 import java.net.InetSocketAddress;
 import java.security.cert.Certificate;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /** Hostile HTTP/3 clients. Each has an address of its own in 127.0.0.0/8, which is not that of honest clients. */
@@ -42,6 +45,7 @@ final class Http3Flood implements AutoCloseable {
             Unpooled.unreleasableBuffer(Unpooled.directBuffer().writeZero(256 << 10));
     private final InetSocketAddress target;
     private final String host;
+    private final List<QuicChannel> open = new ArrayList<>();
     private int senders;
 
     Http3Flood(int port, String host) {
@@ -73,6 +77,9 @@ final class Http3Flood implements AutoCloseable {
         Future<QuicChannel> connected = connect(socket(true));
         if (!connected.await(REFUSED_SECONDS, TimeUnit.SECONDS)) {
             return false;
+        }
+        if (connected.isSuccess()) {
+            open.add(connected.getNow());
         }
         for (int i = 0; i < STREAMS && connected.isSuccess(); i++) {
             boolean uploads = i % 4 != 0;
@@ -135,6 +142,9 @@ final class Http3Flood implements AutoCloseable {
 
     @Override
     public void close() {
+        open.forEach(connection -> connection
+                .close(true, Http3ErrorCode.H3_NO_ERROR.code(), Unpooled.EMPTY_BUFFER)
+                .awaitUninterruptibly());
         loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
     }
 }

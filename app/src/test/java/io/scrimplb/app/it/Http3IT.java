@@ -6,8 +6,6 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
-import io.scrimplb.app.process.jvm.MemoryPlan;
-import io.scrimplb.membership.Role;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -18,10 +16,10 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.MessageDigest;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -41,7 +39,9 @@ import org.junit.jupiter.api.io.TempDir;
 class Http3IT {
     private static final String HOST = "web.test";
     private static final int REPLACEMENTS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 10));
-    private static final long MEMORY_BYTES = 128 << 20;
+    /** Of the 56 MB that 128m leave beside the JVM, an idle process has used 16 for its heap and for HTTP/3. */
+    private static final long GROWTH_KIB = 40 << 10;
+
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
     private static final SSLContext TRUST = Trust.in(AUTHORITY);
 
@@ -353,13 +353,21 @@ class Http3IT {
 
     @Test
     void floodsStayWithinTheMemoryLimitAndClientsByTcpAreServed() throws Exception {
+        Path limit = Files.writeString(
+                directory.resolve("limit.yaml"), "load-balancer-config: {http3: true, limits: {memory: 128m}}");
+        List<String> jvm = new ArrayList<>(
+                rig.scrimp("jvm-options", "lb", "-c", limit.toString()).run().stdout());
+        assertThat(jvm).contains("-Xmx36m", "-XX:MaxDirectMemorySize=12m");
+        jvm.addAll(ClassArchive.OPTIONS);
         ServerSocket stuck = rig.closing(new ServerSocket(0, 4096, InetAddress.getLoopbackAddress()));
         Site.Balancer balancer = start(
                 own -> {
                     own.putObject("limits").put("memory", "128m");
+                    // Ends the connections of the flood whose last packet is lost.
+                    own.putObject("timeouts").put("client-idle", "30s");
                     route(own, "stuck", "/stuck", stuck.getLocalPort());
                 },
-                Rig.operatorsJvm(Role.LOAD_BALANCER, OptionalLong.of(MEMORY_BYTES)));
+                jvm.toArray(String[]::new));
         ResidentMemory memory =
                 rig.closing(new ResidentMemory(balancer.process().pid()));
         long idleKiB = memory.nowKiB();
@@ -382,11 +390,11 @@ class Http3IT {
 
         Figures.tell("resident after streams", memory.mostKiB() / 1024 + " MB; by TCP " + honest);
         assertThat(honest.failures()).hasSizeLessThanOrEqualTo((int) honest.answered() / 100);
-        // An idle process has more or less of its files resident, so only the growth is steady. Native memory gets no
-        // more room.
-        MemoryPlan plan = MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(MEMORY_BYTES), 0);
-        assertThat((memory.mostKiB() - idleKiB) * 1024).isLessThan(plan.heapBytes() / 2 + plan.bufferBytes());
+        // An idle process has more or less of its files resident, so only the growth is steady.
+        assertThat(memory.mostKiB() - idleKiB).isLessThan(GROWTH_KIB);
         assertThat(balancer.process().stderr()).noneMatch(line -> line.contains("OutOf"));
-        Waiting.until("HTTP/3 serves again", () -> request("/hello").text().equals("hello stranger"));
+        Waiting.until(
+                "HTTP/3 serves again",
+                () -> request("/hello", "--handshake-timeout=3s").text().equals("hello stranger"));
     }
 }

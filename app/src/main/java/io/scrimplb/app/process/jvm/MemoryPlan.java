@@ -29,6 +29,9 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     /** From here on, the optimizing compiler is worth its memory. */
     private static final long OPTIMIZING_FROM = 256 * MB;
 
+    /** What the native library of QUIC and the classes of HTTP/3 have resident. */
+    private static final long HTTP3_BYTES = 8 * MB;
+
     /** What an idle process of a role has resident besides heap and buffers, and the smallest heap that it runs in. */
     private record Baseline(long fixed, long leastHeap, long leastBuffers, long young) {
         static Baseline of(Role role) {
@@ -59,6 +62,14 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     public static MemoryPlan ofThisMachine(Role role, OptionalLong limitBytes) {
         OperatingSystemMXBean machine = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
         return of(role, limitBytes, machine.getTotalMemorySize());
+    }
+
+    /** The plan for a load balancer that also serves HTTP/3 within the same limit. */
+    public MemoryPlan withHttp3() {
+        Baseline needs = Baseline.of(Role.LOAD_BALANCER);
+        long buffers = Math.max(needs.leastBuffers(), bufferBytes - HTTP3_BYTES / 4);
+        long heap = Math.max(needs.leastHeap(), heapBytes + bufferBytes - HTTP3_BYTES - buffers);
+        return new MemoryPlan(heap, buffers, youngBytes, optimizing);
     }
 
     /** The heap of this process that announced applications may take, with all that they cause: a third of what is free when it is idle. */
