@@ -5,7 +5,6 @@ import io.scrimplb.proxy.check.CheckTarget;
 import io.scrimplb.proxy.check.HealthRequest;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
-import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.health.EjectionState;
 import io.scrimplb.proxy.health.EndpointHealth;
@@ -24,8 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,13 +64,12 @@ final class BackgroundTrials implements VersionProbes {
     private final Loop loop;
     private final EndpointTrials trials;
     private final ProxyContext context;
-    private final Function<String, @Nullable FilterChain> filters;
+    private final Supplier<CompiledSpec> current;
     private final TrialLimiter turns = new TrialLimiter(MAX_TRIALS);
 
-    /** @param filters those of an upstream, by its name */
-    BackgroundTrials(EventLoops loops, ProxyContext context, Function<String, @Nullable FilterChain> filters) {
+    BackgroundTrials(EventLoops loops, ProxyContext context, Supplier<CompiledSpec> current) {
         this.context = context;
-        this.filters = filters;
+        this.current = current;
         this.loops = loops;
         this.loop = loops.loops().get(0);
         this.trials = context.trials();
@@ -169,8 +166,8 @@ final class BackgroundTrials implements VersionProbes {
     }
 
     private void probe(Upstream upstream, Endpoint endpoint, Runnable answered) {
-        if (endpoint.state().health().isHeld()) {
-            // It has not stopped, and must not be asked.
+        if (endpoint.state().health().isHeld() || current.get().isUdp(upstream.name())) {
+            // It has not stopped, and must not or cannot be asked.
             answered.run();
             return;
         }
@@ -233,6 +230,13 @@ final class BackgroundTrials implements VersionProbes {
 
     /** Tries an endpoint that is aside in a way that can refute the reason. */
     private void tryAgain(Upstream upstream, Endpoint endpoint, EjectionState ejection) {
+        if (current.get().isUdp(upstream.name())) {
+            // No datagram is harmless for every application. The next flow finds out, and the rest doubles if that
+            // fails too.
+            ejection.trialPassed(loop.now());
+            upstream.queue().wake(Integer.MAX_VALUE);
+            return;
+        }
         EjectionReason reason = ejection.ejection().map(one -> one.reason()).orElse(EjectionReason.UNREACHABLE);
         request(
                 upstream,
@@ -280,10 +284,13 @@ final class BackgroundTrials implements VersionProbes {
             Consumer<CheckResult> result) {
         HealthCheckSpec once =
                 new HealthCheckSpec(check.path(), check.host(), expected, check.interval(), timeout, 1, 1);
-        new HealthRequest(loop, new CheckTarget(endpoint, once, upstream, filters.apply(upstream.name())), found -> {
-                    loop.tick();
-                    result.accept(found);
-                })
+        new HealthRequest(
+                        loop,
+                        new CheckTarget(endpoint, once, upstream, current.get().filters(upstream.name())),
+                        found -> {
+                            loop.tick();
+                            result.accept(found);
+                        })
                 .begin(loops);
     }
 }

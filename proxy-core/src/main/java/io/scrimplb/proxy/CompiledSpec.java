@@ -21,6 +21,7 @@ import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.SpecValidator;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.EndpointFact;
@@ -42,6 +43,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -160,6 +162,15 @@ final class CompiledSpec {
         return listeners;
     }
 
+    /** Whether a UDP port leads to an upstream. No TCP connect can test its endpoints. */
+    boolean isUdp(String upstream) {
+        return udpListeners().anyMatch(listener -> listener.upstream().equals(upstream));
+    }
+
+    Stream<UdpListenerSpec> udpListeners() {
+        return listeners.stream().filter(UdpListenerSpec.class::isInstance).map(UdpListenerSpec.class::cast);
+    }
+
     /** What was left out, and why. */
     List<SpecProblem> problems() {
         return problems;
@@ -182,6 +193,8 @@ final class CompiledSpec {
                 if (upstream != null) {
                     sessions.put(handle, upstream);
                 }
+            } else if (listener instanceof UdpListenerSpec udp) {
+                keep(handle, upstreams.byName().get(udp.upstream()), sessions);
             } else if (listener instanceof HttpListenerSpec spec) {
                 ListenerRoutes found = routes.byListener().get(listener.name());
                 ListenerRoutes undecrypted = passthroughs.byListener().get(listener.name());

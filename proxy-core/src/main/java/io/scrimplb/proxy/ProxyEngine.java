@@ -14,6 +14,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
@@ -29,6 +30,7 @@ import io.scrimplb.proxy.transport.Sweepable;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TunnelHub;
+import io.scrimplb.proxy.tunnel.TunnelTarget;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -50,6 +52,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,7 +104,7 @@ public final class ProxyEngine implements ProxyServer {
         checks = new HealthChecks(loops, false);
         probes = new EndpointProbes(loops);
         members = new MemberReports(loops, () -> compiled, context.trials(), probes);
-        trials = new BackgroundTrials(loops, context, name -> compiled.filters(name));
+        trials = new BackgroundTrials(loops, context, () -> compiled);
         trials.start();
     }
 
@@ -311,8 +314,8 @@ public final class ProxyEngine implements ProxyServer {
     }
 
     /** Where a tunnel from a parent leads for a port. */
-    public Destination fromParent(int port) {
-        return listeners.fromParent(port);
+    public Destination fromParent(TunnelTarget target) {
+        return listeners.fromParent(target);
     }
 
     /** The counters, for example for metrics. */
@@ -386,7 +389,12 @@ public final class ProxyEngine implements ProxyServer {
 
     /** Explains what would happen to a request now. Changes nothing. Any thread but an event loop, since it may take some ten ms. */
     public Explanation explain(HypotheticalRequest request) {
-        return new Explainer(context.snapshot(), boundAddresses, context.bans()).explain(request);
+        return new Explainer(
+                        context.snapshot(),
+                        boundAddresses,
+                        compiled.udpListeners().map(UdpListenerSpec::name).collect(Collectors.toSet()),
+                        context.bans())
+                .explain(request);
     }
 
     /** The event loops, for checks whether they still respond. */

@@ -31,6 +31,7 @@ final class ProxyArchitectureTest {
             "h2",
             "check",
             "tcp",
+            "udp",
             "listener",
             "explain",
             "");
@@ -73,6 +74,7 @@ final class ProxyArchitectureTest {
                 "h2",
                 "check",
                 "tcp",
+                "udp",
                 "listener",
                 "");
     }

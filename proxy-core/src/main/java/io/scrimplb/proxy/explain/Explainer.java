@@ -19,6 +19,7 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Follows a request that nobody has sent through one snapshot, step by step. Any thread. */
@@ -27,11 +28,14 @@ public final class Explainer {
     private final OpenListeners listeners;
     private final BannedClients bans;
 
-    /** @param bound address of every open listener, by name */
-    public Explainer(Snapshot snapshot, Map<String, InetSocketAddress> bound, BannedClients bans) {
+    /**
+     * @param bound address of every open listener, by name
+     * @param udp names of the UDP listeners
+     */
+    public Explainer(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp, BannedClients bans) {
         this.bans = bans;
         this.snapshot = snapshot;
-        this.listeners = new OpenListeners(snapshot, bound);
+        this.listeners = new OpenListeners(snapshot, bound, udp);
     }
 
     /** Explains what would happen to a request now. Takes some milliseconds, or some ten if there are very many endpoints. */
@@ -41,7 +45,8 @@ public final class Explainer {
         if (open == null) {
             steps.end(
                     Fate.Kind.NO_CONNECTION,
-                    "no listener is open at port " + request.port() + ", so clients cannot connect");
+                    "no listener is open at " + (request.scheme().equals("udp") ? "UDP port " : "port ")
+                            + request.port() + ", so clients cannot connect");
             steps.advise(listeners.elsewhere(request));
             return steps.build();
         }

@@ -9,7 +9,7 @@ import java.util.Locale;
 /**
  * A request that nobody has sent.
  *
- * @param scheme {@code http}, {@code https}, or {@code tcp} for a connection that is relayed as it is
+ * @param scheme {@code http}, {@code https}, {@code tcp} for a connection that is relayed as it is, or {@code udp} for a flow
  * @param host name or address, an IPv6 address in brackets
  * @param port 1 to 65535
  * @param target path and query as a client sends them; begins with a slash
@@ -23,8 +23,8 @@ public record HypotheticalRequest(
 
     public HypotheticalRequest {
         headers = List.copyOf(headers);
-        if (!List.of("http", "https", "tcp").contains(scheme)) {
-            throw new IllegalArgumentException("the URL must begin with http://, https:// or tcp://");
+        if (!List.of("http", "https", "tcp", "udp").contains(scheme)) {
+            throw new IllegalArgumentException("the URL must begin with http://, https://, tcp:// or udp://");
         }
         if (host.isEmpty()) {
             throw new IllegalArgumentException("the URL has no host");
@@ -45,7 +45,7 @@ public record HypotheticalRequest(
     /**
      * A request for a URL, which may have characters that browsers convert.
      *
-     * @param url without a scheme, {@code http} is assumed, as curl does. {@code tcp} needs a port
+     * @param url without a scheme, {@code http} is assumed, as curl does. {@code tcp} and {@code udp} need a port
      * @throws IllegalArgumentException if something is not valid; the message says what
      */
     public static HypotheticalRequest of(String url, String method, List<String> headers, InetAddress client) {
@@ -124,7 +124,7 @@ public record HypotheticalRequest(
 
     /** The URL in its full form. */
     public String url() {
-        return origin(scheme, host, port) + (scheme.equals("tcp") ? "" : target);
+        return origin(scheme, host, port) + (scheme.startsWith("http") ? target : "");
     }
 
     /** The head as an HTTP/1.1 client would send it. */

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The listeners that clients can connect to, and what they serve. */
@@ -23,14 +24,15 @@ final class OpenListeners {
     /** @param address where it is bound */
     record Open(ListenerHandle handle, InetSocketAddress address, String protocol) {}
 
-    OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound) {
+    OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp) {
         this.snapshot = snapshot;
         List<Open> found = new ArrayList<>();
         for (ListenerHandle handle : snapshot.listeners()) {
             InetSocketAddress address = bound.get(handle.name());
             if (address != null && !handle.retired()) {
                 CompiledListener http = snapshot.http(handle);
-                found.add(new Open(handle, address, http == null ? "tcp" : http.tls() ? "https" : "http"));
+                String raw = udp.contains(handle.name()) ? "udp" : "tcp";
+                found.add(new Open(handle, address, http == null ? raw : http.tls() ? "https" : "http"));
             }
         }
         found.sort(Comparator.comparing(one -> one.handle().name()));
@@ -46,6 +48,7 @@ final class OpenListeners {
         Open found = null;
         for (Open one : open) {
             if (one.address().getPort() == request.port()
+                    && one.protocol().equals("udp") == request.scheme().equals("udp")
                     && (found == null || isAt(one.address().getAddress(), request.host()))) {
                 found = one;
             }
@@ -62,8 +65,8 @@ final class OpenListeners {
         List<String> advice = new ArrayList<>();
         for (Open one : open) {
             if (!one.handle().forParents()
-                    && !one.protocol().equals("tcp")
-                    && !request.scheme().equals("tcp")) {
+                    && one.protocol().startsWith("http")
+                    && request.scheme().startsWith("http")) {
                 HypotheticalRequest there =
                         request.at(one.protocol(), one.address().getPort());
                 Route route = there.equals(request) ? null : route(there, one);

@@ -67,10 +67,10 @@ public final class BannedConnections {
 
     private void disconnect(Sweepable holder, Loop loop) {
         Channel channel = holder.clientChannel();
-        if (channel == null || !channel.isActive()) {
+        if (channel != null && !channel.isActive()) {
             return;
         }
-        if (!isBanned(channel, context)) {
+        if (channel == null || !isBanned(channel, context)) {
             holder.endForwarded(context.bans()::contains);
         } else if (holder.isBusy() || !context.bans().isValidating()) {
             context.unattributed().error(loop.index(), ErrorCause.BANNED);

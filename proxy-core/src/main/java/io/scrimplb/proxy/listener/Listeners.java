@@ -7,6 +7,7 @@ import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.transport.BoundPort;
 import io.scrimplb.proxy.transport.DatagramService;
 import io.scrimplb.proxy.transport.DatagramSockets;
@@ -18,6 +19,9 @@ import io.scrimplb.proxy.transport.ListeningSockets;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.Sweepable;
 import io.scrimplb.proxy.tunnel.Destination;
+import io.scrimplb.proxy.tunnel.TunnelTarget;
+import io.scrimplb.proxy.udp.FlowBudget;
+import io.scrimplb.proxy.udp.UdpPort;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetAddress;
@@ -65,6 +69,11 @@ public final class Listeners {
     /** The open listeners for parents, by port. */
     private final Map<Integer, Bound> forParents = new ConcurrentHashMap<>();
 
+    /** Null until there is a UDP listener. */
+    private @Nullable FlowBudget flows;
+
+    private int udpPorts;
+
     private InheritedSockets inherited = InheritedSockets.none();
     /** Clients wait for routes. */
     private boolean paused;
@@ -96,7 +105,9 @@ public final class Listeners {
     public @Nullable SpecProblem open(ListenerSpec spec, ListenerHandle handle) {
         BoundPort sockets;
         try {
-            sockets = openTcp(spec, handle);
+            sockets = spec instanceof UdpListenerSpec
+                    ? openUdp(spec.address(), newUdpPort(handle))
+                    : openTcp(spec, handle);
         } catch (IOException e) {
             return new SpecProblem(SpecProblem.Kind.LISTENER, spec.name(), reason(spec.address(), e), true);
         }
@@ -128,6 +139,15 @@ public final class Listeners {
             sockets.accept();
         }
         return sockets;
+    }
+
+    /** The ports take turns at the event loops. */
+    private DatagramService newUdpPort(ListenerHandle handle) {
+        if (flows == null) {
+            flows = new FlowBudget(loops);
+        }
+        Loop loop = loops.loops().get(Math.floorMod(udpPorts++, loops.loops().size()));
+        return new UdpPort(loop, loops.dialer(), context, handle, flows);
     }
 
     private Stream<Bound> all() {
@@ -214,10 +234,13 @@ public final class Listeners {
     }
 
     /** Where a tunnel from a parent leads for a port. Only listeners for parents can be reached. Any thread. */
-    public Destination fromParent(int port) {
-        Bound open = forParents.get(port);
-        if (open == null) {
+    public Destination fromParent(TunnelTarget target) {
+        Bound open = forParents.get(target.port());
+        if (open == null || target.udp() != open.spec instanceof UdpListenerSpec) {
             return Destination.NONE;
+        }
+        if (open.sockets instanceof DatagramSockets udp && udp.service() instanceof UdpPort port) {
+            return port.fromParent(udp.address());
         }
         int loop = ThreadLocalRandom.current().nextInt(resources.size());
         boolean http = open.spec instanceof HttpListenerSpec;
@@ -230,7 +253,7 @@ public final class Listeners {
         if (spec instanceof HttpListenerSpec http) {
             return http.tls() ? "https" : http.redirectPort().isPresent() ? "http, redirected to https" : "http";
         }
-        return "tcp";
+        return spec instanceof UdpListenerSpec ? "udp" : "tcp";
     }
 
     /** Stops accepting at these listeners and closes each of their connections as soon as nothing is in flight. */

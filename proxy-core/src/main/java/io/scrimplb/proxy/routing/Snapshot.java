@@ -48,7 +48,7 @@ public final class Snapshot {
 
     /**
      * @param http the HTTP listeners
-     * @param sessions the upstream of each TCP listener
+     * @param sessions the upstream of each TCP and UDP listener
      * @param upstreams all upstreams by name; not copied, so it must not change
      */
     public Snapshot(
@@ -98,7 +98,7 @@ public final class Snapshot {
         return certificates;
     }
 
-    /** The upstream of a TCP listener; null after it was closed. */
+    /** The upstream of a TCP or UDP listener; null after it was closed. */
     public @Nullable Upstream session(ListenerHandle listener) {
         return sessions.get(listener);
     }

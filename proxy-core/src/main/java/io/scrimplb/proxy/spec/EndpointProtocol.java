@@ -8,6 +8,6 @@ public enum EndpointProtocol {
     HTTPS,
     /** HTTP/2 in clear text with prior knowledge (RFC 9113, 3.3). */
     H2C,
-    /** Unmodified bytes, for TCP listeners and passthroughs. */
+    /** Unmodified bytes, for TCP and UDP listeners and passthroughs. */
     RAW
 }

@@ -111,8 +111,10 @@ public final class SpecValidator {
     public static List<ListenerSpec> listeners(
             List<ListenerSpec> wanted, Set<String> upstreams, List<SpecProblem> problems) {
         Map<String, ListenerSpec> kept = new TreeMap<>();
-        Set<InetSocketAddress> addresses = new HashSet<>();
+        Set<InetSocketAddress> tcpAddresses = new HashSet<>();
+        Set<InetSocketAddress> udpAddresses = new HashSet<>();
         for (ListenerSpec listener : wanted) {
+            Set<InetSocketAddress> addresses = listener instanceof UdpListenerSpec ? udpAddresses : tcpAddresses;
             String fault = null;
             if (listener.name().isEmpty() || kept.containsKey(listener.name())) {
                 fault = "needs a name that no other listener has";
@@ -120,6 +122,8 @@ public final class SpecValidator {
                 fault = "address " + listener.address() + " is not resolved";
             } else if (listener instanceof TcpListenerSpec tcp && !upstreams.contains(tcp.upstream())) {
                 fault = "refers to the unknown upstream " + tcp.upstream();
+            } else if (listener instanceof UdpListenerSpec udp && !upstreams.contains(udp.upstream())) {
+                fault = "refers to the unknown upstream " + udp.upstream();
             } else if (listener.address().getPort() != 0 && !addresses.add(listener.address())) {
                 fault = "has the address of another listener";
             }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param host host that the client asked for, without the port; null if it named none
  * @param method null if the head was incomplete
  * @param path path and query as the client sent them; null if the head was incomplete
- * @param protocol such as {@code HTTP/1.1}; {@code tcp} for raw TCP, {@code tls} for TLS that was passed through
+ * @param protocol such as {@code HTTP/1.1}; {@code tcp} for raw TCP, {@code udp} for a UDP flow, {@code tls} for TLS that was passed through
  * @param status status code that the client got; 0 for none
  * @param bytesIn bytes of the request, head included
  * @param bytesOut bytes of the response, head included

@@ -134,6 +134,11 @@ public final class DatagramSockets implements BoundPort {
     }
 
     /** Any thread. */
+    public DatagramService service() {
+        return service;
+    }
+
+    /** Any thread. */
     public List<Socket> all() {
         return byAddress.values().stream().flatMap(List::stream).toList();
     }

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelFactory;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
@@ -11,8 +12,11 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.ChannelPromise;
+import io.netty.channel.epoll.EpollDatagramChannel;
+import io.netty.channel.socket.DatagramChannel;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -40,6 +44,13 @@ public final class Dialer {
         /** A channel that is yet to be registered with the loop. */
         Channel newChannel(Loop loop);
 
+        /**
+         * The same for a UDP flow, with a {@link DatagramLink.Carrier}.
+         *
+         * @param flow see {@link Dialer#link}
+         */
+        Channel newFlow(Loop loop, InetSocketAddress endpoint, long flow);
+
         /** Whether a tunnel leads to this host now. */
         boolean isOpen(InetAddress host);
     }
@@ -59,6 +70,9 @@ public final class Dialer {
 
     /** The open sockets. */
     private final Map<Ends, Channel> open = new ConcurrentHashMap<>();
+
+    /** The open links that have a socket on this host, by its address. */
+    private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
 
     private record Ends(@Nullable SocketAddress from, InetSocketAddress to) {}
 
@@ -123,6 +137,81 @@ public final class Dialer {
         return connecting;
     }
 
+    /**
+     * Opens the link of a UDP flow. To be called on the loop.
+     *
+     * @param flow a random number. A backend behind a tunnel uses the same socket for all links that have it
+     */
+    public void link(Loop loop, Dial dial, long flow, DatagramLink link) {
+        InetSocketAddress endpoint = dial.endpoint();
+        if (refuses(endpoint)) {
+            link.fail(new ConnectException(ConnectFailures.ADMIN_ADDRESS));
+            return;
+        }
+        Tunnels through = tunnelsTo(endpoint);
+        Channel channel;
+        try {
+            channel = through == null ? api.newDatagram() : through.newFlow(loop, endpoint, flow);
+        } catch (ChannelException e) {
+            IOException cause = new IOException(SocketApi.reason(e));
+            logShortage(endpoint, cause);
+            link.fail(cause);
+            return;
+        }
+        channel.config().setConnectTimeoutMillis(millis(dial.timeout()));
+        register(
+                loop,
+                channel,
+                link,
+                () -> channel.connect(endpoint).addListener(done -> {
+                    if (done.isSuccess()) {
+                        link.opened();
+                    } else {
+                        link.fail(done.cause());
+                    }
+                }));
+    }
+
+    /**
+     * Opens a link with the connected socket of another process. Only for epoll. To be called on the loop.
+     *
+     * @param descriptor belongs to the link from now on
+     */
+    public void adopt(Loop loop, int descriptor, InetSocketAddress endpoint, DatagramLink link) {
+        DatagramChannel socket = new EpollDatagramChannel(descriptor);
+        register(loop, socket, link, () -> {
+            if (endpoint.equals(socket.remoteAddress()) && !refuses(endpoint)) {
+                link.opened();
+            } else {
+                link.fail(new IOException("the socket that was passed on is not usable"));
+            }
+        });
+    }
+
+    private void register(Loop loop, Channel channel, DatagramLink link, Runnable next) {
+        if (channel instanceof DatagramChannel socket) {
+            loop.datagrams().prepare(socket);
+        }
+        link.use(channel, flows);
+        loop.executor().register(channel).addListener(done -> {
+            if (done.isSuccess()) {
+                next.run();
+            } else {
+                link.fail(done.cause());
+            }
+        });
+    }
+
+    /** Whether a datagram comes from a link of this dialer, and would go round for ever. That link then fails. Any thread. */
+    public boolean breakLoop(InetSocketAddress sender, int port) {
+        DatagramLink own = flows.get(sender);
+        if (own == null || !(own.channel().remoteAddress() instanceof InetSocketAddress to) || to.getPort() != port) {
+            return false;
+        }
+        own.channel().pipeline().fireExceptionCaught(new ConnectException("it is a UDP port of this load balancer"));
+        return true;
+    }
+
     /** Whether a connection is one of this dialer. The other end may see it a moment earlier. Any thread. */
     public boolean hasDialled(InetSocketAddress from, InetSocketAddress to) {
         return open.containsKey(new Ends(from, to));
@@ -132,6 +221,13 @@ public final class Dialer {
     public void disconnect(Set<InetSocketAddress> endpoints) {
         open.forEach((ends, socket) -> {
             if (endpoints.contains(ends.to())) {
+                socket.close();
+            }
+        });
+        flows.values().stream().map(DatagramLink::channel).forEach(socket -> {
+            if (socket instanceof DatagramChannel
+                    && socket.remoteAddress() instanceof InetSocketAddress to
+                    && endpoints.contains(to)) {
                 socket.close();
             }
         });
@@ -171,10 +267,13 @@ public final class Dialer {
     private static Bootstrap common(Loop loop, Duration timeout) {
         return new Bootstrap()
                 .group(loop.executor())
-                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int)
-                        Math.max(1, Math.min(timeout.toMillis(), MAX_TIMEOUT_MILLIS)))
+                .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, millis(timeout))
                 .option(ChannelOption.WRITE_BUFFER_WATER_MARK, EventLoops.WATER_MARK)
                 .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE);
+    }
+
+    private static int millis(Duration timeout) {
+        return (int) Math.max(1, Math.min(timeout.toMillis(), MAX_TIMEOUT_MILLIS));
     }
 
     /** Logs at most once a minute what prevents connections on this machine. */

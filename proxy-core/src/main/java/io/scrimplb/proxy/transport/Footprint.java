@@ -30,6 +30,9 @@ public final class Footprint {
     /** A request or a session, without the bytes of its head. */
     public static final int EXCHANGE = 1_200;
 
+    /** A UDP flow with its socket, and with one datagram that waits or is kept for another endpoint. */
+    public static final int FLOW = 4_200;
+
     /** The state of zlib for one response. Like that of zstd, it comes from the C library. */
     public static final int GZIP = 270_000;
 

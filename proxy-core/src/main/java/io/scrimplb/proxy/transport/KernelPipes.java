@@ -6,11 +6,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.epoll.Native;
 import io.netty.channel.unix.FileDescriptor;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -29,8 +25,6 @@ public final class KernelPipes {
     /** One pipe per 16 descriptors that the process may have. So pipes use an eighth of them. */
     private static final int DESCRIPTORS_A_PIPE = 16;
 
-    private static final Path LIMITS = Path.of("/proc/self/limits");
-    private static final Pattern OPEN_FILES = Pattern.compile("Max open files\\s+([0-9]+)");
     private static final Logger log = LoggerFactory.getLogger(KernelPipes.class);
 
     private final int limit;
@@ -43,14 +37,7 @@ public final class KernelPipes {
 
     /** Derives the limit from the number of files that this process may open. */
     static KernelPipes forThisProcess() {
-        try {
-            Matcher matcher = OPEN_FILES.matcher(Files.readString(LIMITS));
-            // "unlimited" has no digits.
-            long files = matcher.find() ? Long.parseLong(matcher.group(1)) : Long.MAX_VALUE;
-            return new KernelPipes((int) Math.min(MOST, files / DESCRIPTORS_A_PIPE));
-        } catch (IOException | NumberFormatException e) {
-            return new KernelPipes(0);
-        }
+        return new KernelPipes((int) Math.min(MOST, FileLimit.OPEN_FILES / DESCRIPTORS_A_PIPE));
     }
 
     /** Number of open pipes. */

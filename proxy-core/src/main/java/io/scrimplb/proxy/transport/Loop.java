@@ -9,6 +9,7 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,6 +40,7 @@ public final class Loop {
     private final SendBuffer encrypting;
     private final MemoryLedger memory;
     private final KernelPipes pipes;
+    private @Nullable DatagramIo datagrams;
     private Sweepable[] swept = new Sweepable[64];
     private int sweptCount;
     private long nowNanos = System.nanoTime();
@@ -72,6 +74,17 @@ public final class Loop {
         receiving.close();
         sending.close();
         encrypting.close();
+        if (datagrams != null) {
+            datagrams.close();
+        }
+    }
+
+    /** How the loop's UDP flows are read. Takes its memory at the first call. */
+    public DatagramIo datagrams() {
+        if (datagrams == null) {
+            datagrams = new DatagramIo(readsAtOnce);
+        }
+        return datagrams;
     }
 
     /** Lets a channel read into the loop's shared buffer, if the socket API allows it. To be called before the first read. */

@@ -28,7 +28,7 @@ public interface Sweepable {
     /** The event loops end, or the client is banned: close immediately. */
     void abort();
 
-    /** Ends the requests that a trusted proxy has forwarded for banned clients. */
+    /** Ends what it carries for banned clients: the requests that a trusted proxy has forwarded, or the flows of a UDP port. */
     default void endForwarded(Predicate<InetAddress> banned) {}
 
     /** Position in the loop's list. Only the loop uses it. */

@@ -9,6 +9,8 @@ import java.net.ConnectException;
 public final class TunnelException extends ConnectException {
     private static final long serialVersionUID = 1L;
 
+    private static final String FULL = "its tunnel is full";
+
     private final boolean missing;
 
     /** @param reason in a few words, for the log */
@@ -24,6 +26,16 @@ public final class TunnelException extends ConnectException {
     /** The tunnel itself is missing, and its backend probably connects again soon. */
     public static TunnelException missing(String reason) {
         return new TunnelException(reason, true);
+    }
+
+    /** The tunnel or its backend takes no further stream. */
+    public static TunnelException full() {
+        return new TunnelException(FULL);
+    }
+
+    /** Whether a failure is one of {@link #full}. */
+    public static boolean isFull(Throwable cause) {
+        return cause instanceof TunnelException && FULL.equals(cause.getMessage());
     }
 
     /** Whether a failure is one of {@link #missing}. */

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A connection of a tunnel at the backend, which connects each stream to an application. Used on the thread of the tunnels. */
@@ -36,6 +37,7 @@ final class AgentConnection extends TunnelConnection {
     private final Loop loop;
     private final Function<TunnelTarget, Destination> destinations;
     private final BooleanSupplier full;
+    private final Supplier<AgentFlows> flows;
     private final Runnable changed;
     private boolean goneAway;
 
@@ -48,6 +50,7 @@ final class AgentConnection extends TunnelConnection {
             Channel channel,
             int slot,
             EventLoops loops,
+            Supplier<AgentFlows> flows,
             StreamWindow.Budget budget,
             Function<TunnelTarget, Destination> destinations,
             BooleanSupplier full,
@@ -57,6 +60,7 @@ final class AgentConnection extends TunnelConnection {
         this.loop = loops.loops().get(0);
         this.destinations = destinations;
         this.full = full;
+        this.flows = flows;
         this.changed = changed;
     }
 
@@ -86,18 +90,47 @@ final class AgentConnection extends TunnelConnection {
             return;
         }
         if (full.getAsBoolean()) {
-            connect(streamId, List.of(), TunnelConnectError.FULL);
+            refuse(streamId, TunnelConnectError.FULL);
             return;
         }
-        Destination to = TunnelTarget.parse(String.valueOf(head.authority()))
-                .filter(target -> "CONNECT".equals(String.valueOf(head.method())))
-                .map(destinations)
-                .orElse(Destination.NONE);
-        if (to instanceof Destination.Sockets sockets) {
+        TunnelTarget target = TunnelTarget.parse(String.valueOf(head.method()), String.valueOf(head.authority()))
+                .orElse(null);
+        Destination to = target == null ? Destination.NONE : destinations.apply(target);
+        if (target != null && target.udp()) {
+            relay(streamId, new AgentFlows.Key(target, head.getLong(DatagramFrames.FLOW_FIELD, 0)), to);
+        } else if (to instanceof Destination.Sockets sockets) {
             connect(streamId, sockets.addresses(), TunnelConnectError.NOT_ANNOUNCED);
         } else if (to instanceof Destination.Listener listener) {
             handOver(streamId, listener);
         }
+    }
+
+    private void relay(int streamId, AgentFlows.Key flow, Destination to) {
+        if (!(to instanceof Destination.Sockets sockets) || sockets.addresses().isEmpty()) {
+            refuse(streamId, TunnelConnectError.NOT_ANNOUNCED);
+        } else if (!flows.get().makeRoom(flow)) {
+            refuse(streamId, TunnelConnectError.FULL);
+        } else {
+            StreamChannel stream = channelFor(streamId);
+            flows.get().relay(flow, sockets, stream);
+            loop.executor().register(stream);
+            stream.connect(sockets.addresses().get(0));
+        }
+    }
+
+    private void refuse(int streamId, TunnelConnectError why) {
+        if (wanted(streamId) != null) {
+            writeHead(streamId, new DefaultHttp2Headers().status(why.status), true);
+        }
+    }
+
+    /** A channel on the thread of the tunnels, which accepts the stream when it connects. */
+    private StreamChannel channelFor(int streamId) {
+        return new StreamChannel(loop, 1, (created, to) -> {
+            TunnelStream own = new TunnelStream(created, loop.executor());
+            accept(streamId, own);
+            return own;
+        });
     }
 
     /** The listener gets a channel with the addresses of this connection. */
@@ -140,7 +173,7 @@ final class AgentConnection extends TunnelConnection {
             return;
         }
         if (addresses.isEmpty()) {
-            writeHead(streamId, new DefaultHttp2Headers().status(otherwise.status), true);
+            refuse(streamId, otherwise);
             return;
         }
         loops.dialer().connect(loop, new Dial(addresses.get(0), CONNECT, null), new Application(streamId), cause -> {
@@ -159,11 +192,7 @@ final class AgentConnection extends TunnelConnection {
     }
 
     private void join(Http2Stream stream, Channel application) {
-        StreamChannel client = new StreamChannel(loop, 1, (created, to) -> {
-            TunnelStream own = new TunnelStream(created, loop.executor());
-            accept(stream.id(), own);
-            return own;
-        });
+        StreamChannel client = channelFor(stream.id());
         EventLoops.limitBuffers(client);
         // The relay turns both on. What arrives before must neither be lost nor close a channel.
         for (Channel side : List.of(client, application)) {

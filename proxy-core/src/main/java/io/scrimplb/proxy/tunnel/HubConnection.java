@@ -57,7 +57,8 @@ final class HubConnection extends TunnelConnection {
     void open(TunnelStream stream, TunnelTarget target) {
         stream.target(target);
         int id = own().incrementAndGetNextStreamId();
-        writeHead(id, new DefaultHttp2Headers().method("CONNECT").authority(target.authority()), false);
+        Http2Headers head = new DefaultHttp2Headers().method(target.method()).authority(target.authority());
+        writeHead(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
         Http2Stream opened = codec.connection().stream(id);
         if (opened == null) {
             stream.ended(TunnelConnectError.full(), true);

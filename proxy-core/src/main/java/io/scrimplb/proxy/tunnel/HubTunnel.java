@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.Channel;
+import io.scrimplb.proxy.transport.ByteAllowance;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,6 +18,7 @@ final class HubTunnel {
     static final int MAX_CONNECTIONS = 3 * TunnelConnection.SLOTS;
 
     private final StreamWindow.Budget budget;
+    private final ByteAllowance datagrams;
     private final List<HubConnection> connections = new ArrayList<>();
 
     /** With their targets. Each belongs to a request, and leaves at its deadline. */
@@ -25,8 +27,14 @@ final class HubTunnel {
     private volatile int ready;
     private volatile TunnelHub.@Nullable Ends ends;
 
-    HubTunnel(StreamWindow.Budget budget) {
+    HubTunnel(StreamWindow.Budget budget, ByteAllowance datagrams) {
         this.budget = budget;
+        this.datagrams = datagrams;
+    }
+
+    /** For the datagrams that wait in its streams. Any thread. */
+    ByteAllowance datagrams() {
+        return datagrams;
     }
 
     /** Connections that take new streams. Any thread. */

@@ -23,6 +23,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The tunnels of a backend: one to each load balancer, made again whenever it is lost. Has one thread. Thread-safe. */
 public final class TunnelAgent implements AutoCloseable {
@@ -49,6 +50,7 @@ public final class TunnelAgent implements AutoCloseable {
     // For the thread of the tunnels.
     private final StreamWindow.Budget budget = new StreamWindow.Budget();
     private final Set<AgentConnection> connections = new HashSet<>();
+    private @Nullable AgentFlows flows;
     private boolean stopping;
 
     /**
@@ -76,6 +78,16 @@ public final class TunnelAgent implements AutoCloseable {
     private void check() {
         tunnels.values().forEach(AgentTunnel::check);
         inUse = streams() > 0;
+        if (flows != null) {
+            flows.expire(loop.tick());
+        }
+    }
+
+    private AgentFlows flows() {
+        if (flows == null) {
+            flows = new AgentFlows(loops, maxStreams);
+        }
+        return flows;
     }
 
     /** Whether a load balancer had a connection to an application through a tunnel a moment ago. */
@@ -114,7 +126,7 @@ public final class TunnelAgent implements AutoCloseable {
 
     private AgentConnection begin(Channel channel, int slot, Runnable changed) {
         AgentConnection connection =
-                new AgentConnection(channel, slot, loops, budget, destinations, this::isOverfull, changed);
+                new AgentConnection(channel, slot, loops, this::flows, budget, destinations, this::isOverfull, changed);
         connections.add(connection);
         channel.closeFuture().addListener(closed -> {
             connections.remove(connection);
@@ -191,6 +203,9 @@ public final class TunnelAgent implements AutoCloseable {
         run(() -> {
             stop();
             loop.forEachSweepable(Sweepable::abort);
+            if (flows != null) {
+                flows.close();
+            }
             List.copyOf(connections).forEach(AgentConnection::cut);
         });
         loops.close();

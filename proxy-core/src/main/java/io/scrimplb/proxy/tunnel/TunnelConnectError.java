@@ -30,6 +30,6 @@ enum TunnelConnectError {
     }
 
     static ConnectException full() {
-        return new TunnelException("its tunnel is full");
+        return TunnelException.full();
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.tunnel;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.transport.ByteAllowance;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.LingeringClose;
@@ -50,6 +51,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     public record Ends(InetAddress remote, InetAddress local) {}
 
     private final Duration earlyLimit;
+    private final ByteAllowance datagrams = new ByteAllowance(DatagramFrames.ALL_WAITING_BYTES);
     private final Map<InetAddress, HubTunnel> tunnels = new ConcurrentHashMap<>();
 
     // For the thread of the tunnels.
@@ -161,17 +163,30 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
             budget = new StreamWindow.Budget();
         }
         StreamWindow.Budget shared = budget;
-        return tunnels.computeIfAbsent(address, unknown -> new HubTunnel(shared));
+        return tunnels.computeIfAbsent(address, unknown -> new HubTunnel(shared, datagrams.part()));
     }
 
     @Override
     public Channel newChannel(Loop loop) {
-        return new StreamChannel(loop, UNREAD_WEIGHT, this::open);
+        return new StreamChannel(loop, UNREAD_WEIGHT, (channel, endpoint) -> open(channel, endpoint, false, 0));
     }
 
-    private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint) {
+    @Override
+    public Channel newFlow(Loop loop, InetSocketAddress endpoint, long flow) {
+        Channel stream = new StreamChannel(loop, UNREAD_WEIGHT, (channel, to) -> open(channel, to, true, flow));
+        HubTunnel tunnel = tunnels.get(TunnelAddress.backendOf(endpoint.getAddress()));
+        Ends ends = tunnel == null ? null : tunnel.ends();
+        boolean onThisHost = ends != null
+                && (ends.remote().isLoopbackAddress() || ends.remote().equals(ends.local()));
+        stream.pipeline()
+                .addLast(new DatagramFrames(stream, tunnel == null ? datagrams : tunnel.datagrams(), onThisHost));
+        return stream;
+    }
+
+    private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint, boolean udp, long flow) {
         TunnelStream stream = new TunnelStream(channel, task -> loop().execute(task));
-        run(() -> tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream, TunnelTarget.of(endpoint)));
+        stream.flow(flow);
+        run(() -> tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream, TunnelTarget.of(endpoint, udp)));
         return stream;
     }
 

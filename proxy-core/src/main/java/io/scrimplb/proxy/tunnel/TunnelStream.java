@@ -26,6 +26,7 @@ final class TunnelStream {
     private Runnable abandoned = () -> {};
     private volatile boolean waited;
     private TunnelTarget target = new TunnelTarget(0, 0);
+    private long flow;
     private boolean connected;
     private boolean inputEnded;
     private boolean outputEnded;
@@ -156,6 +157,15 @@ final class TunnelStream {
 
     void target(TunnelTarget asked) {
         target = asked;
+    }
+
+    /** At a load balancer, the number of the UDP flow that it carries. */
+    long flow() {
+        return flow;
+    }
+
+    void flow(long number) {
+        flow = number;
     }
 
     /** Whether its channel still waits for the backend to connect it. Nothing has been sent on it then. */

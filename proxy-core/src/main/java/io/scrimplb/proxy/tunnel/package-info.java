@@ -5,6 +5,9 @@
  * load balancer ({@link io.scrimplb.proxy.tunnel.TunnelHub}) accepts, and is the client. Each connection to an endpoint is one CONNECT
  * stream (RFC 9113, 8.5) that carries the same bytes as a socket would. So the rest of the proxy needs to know nothing about tunnels.
  *
+ * <p>A UDP flow is one stream too, with a method of its own and a length before each datagram ({@code DatagramFrames}). The backend has
+ * a socket for it ({@code AgentFlows}).
+ *
  * <p>{@code TunnelConnection} and {@code TunnelStream} live on the thread of the tunnels. {@code StreamChannel} is the other half of a
  * stream, on the event loop of the request. The halves share nothing, and talk by tasks.
  *

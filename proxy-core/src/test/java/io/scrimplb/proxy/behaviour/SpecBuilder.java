@@ -20,6 +20,7 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TcpListenerSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
+import io.scrimplb.proxy.spec.UdpListenerSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -70,6 +71,15 @@ final class SpecBuilder {
     /** The TCP listener {@code raw} leads to the application {@code app} with these addresses, in turn. */
     static SpecBuilder tcpTo(InetSocketAddress... addresses) {
         return bare().upstream("app", addresses).tcp("raw", "app");
+    }
+
+    /** The UDP listener {@code udp} leads to the application {@code app} with these addresses, in turn. */
+    static SpecBuilder udpTo(InetSocketAddress... addresses) {
+        return bare().upstream("app", addresses).udp("app");
+    }
+
+    SpecBuilder udp(String upstream) {
+        return listener(new UdpListenerSpec("udp", anyPort(), upstream));
     }
 
     static InetSocketAddress anyPort() {

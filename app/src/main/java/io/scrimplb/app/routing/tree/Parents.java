@@ -172,8 +172,7 @@ public final class Parents implements Feature {
         renewal = CredentialRenewal.ofBackend(identity);
         renewal.start(joined);
         if (config.tunnel() != TunnelMode.OFF) {
-            tunnels = joined.tunnels()
-                    .map(port -> new OutboundTunnels(port, asked -> proxy.fromParent(asked.port()), Optional::empty));
+            tunnels = joined.tunnels().map(port -> new OutboundTunnels(port, proxy::fromParent, Optional::empty));
             connectTunnels();
         }
         ClusterAddress.search(config.cluster(), config.seedSource().resolver())

@@ -7,6 +7,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.seed.address.HostAddresses;
 import io.scrimplb.seed.address.PrivateAddresses;
 import io.scrimplb.seed.io.IpLiteral;
@@ -33,10 +34,16 @@ public final class ApplicationAddresses {
     private static final int HOST_NUMBER_BITS = 48;
 
     /**
-     * @param ports the plain ones
-     * @param own the endpoints that have addresses of their own, by {@link #hostNumber}
+     * @param ports the plain ones for TCP
+     * @param udpPorts the same for UDP
+     * @param own the endpoints that have addresses of their own, by what a tunnel asks for
      */
-    private record Announced(List<InetAddress> hosts, Set<Integer> ports, Map<Long, Application> own, Instant at) {}
+    private record Announced(
+            List<InetAddress> hosts,
+            Set<Integer> ports,
+            Set<Integer> udpPorts,
+            Map<TunnelTarget, Application> own,
+            Instant at) {}
 
     private final Optional<InetAddress> configured;
     private final Supplier<Optional<InetSocketAddress>> admin;
@@ -46,7 +53,8 @@ public final class ApplicationAddresses {
     private volatile boolean besideLoadBalancer = true;
 
     private volatile IntPredicate ownPorts = port -> false;
-    private volatile Announced announced = new Announced(List.of(LOOPBACK), Set.of(), Map.of(), Instant.now());
+    private volatile Announced announced =
+            new Announced(List.of(LOOPBACK), Set.of(), Set.of(), Map.of(), Instant.now());
 
     /**
      * @param configured {@code advertise-address}
@@ -74,15 +82,18 @@ public final class ApplicationAddresses {
                 .flatMap(IpLiteral::parse)
                 .orElse(own);
         Set<Integer> ports = new HashSet<>();
-        Map<Long, Application> elsewhere = new HashMap<>();
+        Set<Integer> udpPorts = new HashSet<>();
+        Map<TunnelTarget, Application> elsewhere = new HashMap<>();
         for (Application application : announcement.applications()) {
+            boolean udp = !application.protocol().usesTcp();
             if (application.hasPort() && application.host() == null) {
-                ports.add(application.applicationPort());
+                (udp ? udpPorts : ports).add(application.applicationPort());
             } else if (application.hasPort()) {
-                elsewhere.putIfAbsent(hostNumber(application), application);
+                elsewhere.putIfAbsent(
+                        new TunnelTarget(hostNumber(application), application.applicationPort(), udp), application);
             }
         }
-        announced = new Announced(hosts(announcement.tunnel(), current), ports, elsewhere, Instant.now());
+        announced = new Announced(hosts(announcement.tunnel(), current), ports, udpPorts, elsewhere, Instant.now());
     }
 
     /**
@@ -150,29 +161,37 @@ public final class ApplicationAddresses {
         int port = application.applicationPort();
         String host = application.host();
         return host == null
-                ? of(port)
+                ? (application.protocol().usesTcp() ? of(port) : at(announced.hosts(), port))
                 : List.of(new InetSocketAddress(IpLiteral.parse(host).orElseThrow(), port));
     }
 
     /** Where a tunnel leads. Empty for everything that is not announced now. */
-    List<InetSocketAddress> offered(long hostNumber, int port) {
-        if (hostNumber == 0) {
-            return offers(port) ? of(port) : List.of();
+    List<InetSocketAddress> offered(TunnelTarget asked) {
+        Announced now = announced;
+        int port = asked.port();
+        if (asked.host() != 0) {
+            Application endpoint = now.own().get(asked);
+            return endpoint == null ? List.of() : of(endpoint);
         }
-        Application endpoint = announced.own().get(hostNumber);
-        return endpoint != null && endpoint.applicationPort() == port ? of(endpoint) : List.of();
+        if (asked.udp()) {
+            return now.udpPorts().contains(port) ? at(now.hosts(), port) : List.of();
+        }
+        return offers(port) ? of(port) : List.of();
     }
 
     /** The same for a plain port. */
     public List<InetSocketAddress> of(int port) {
-        return (ownPorts.test(port) ? List.of(LOOPBACK) : announced.hosts())
-                .stream()
-                        .distinct()
-                        .map(host -> new InetSocketAddress(host, port))
-                        .toList();
+        return at(ownPorts.test(port) ? List.of(LOOPBACK) : announced.hosts(), port);
     }
 
-    /** Whether a tunnel may lead to a port. */
+    private static List<InetSocketAddress> at(List<InetAddress> hosts, int port) {
+        return hosts.stream()
+                .distinct()
+                .map(host -> new InetSocketAddress(host, port))
+                .toList();
+    }
+
+    /** Whether a tunnel may lead to a TCP port. */
     boolean offers(int port) {
         return ownPorts.test(port) || (announced.ports().contains(port) && !isAdminPort(port));
     }

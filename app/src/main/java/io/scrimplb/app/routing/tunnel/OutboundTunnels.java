@@ -60,9 +60,7 @@ public final class OutboundTunnels implements AutoCloseable {
     /** The tunnels of a backend, which lead to its applications. */
     public static OutboundTunnels ofBackend(TunnelPort port, ApplicationAddresses applications) {
         return new OutboundTunnels(
-                port,
-                asked -> new Destination.Sockets(applications.offered(asked.host(), asked.port())),
-                applications::admin);
+                port, asked -> new Destination.Sockets(applications.offered(asked)), applications::admin);
     }
 
     public synchronized void viewChanged(ClusterView view) {

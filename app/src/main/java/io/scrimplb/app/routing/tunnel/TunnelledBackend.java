@@ -85,10 +85,11 @@ final class TunnelledBackend {
         return ways(application).filter(path::isDirect).isPresent();
     }
 
-    /** Empty if only the tunnel may lead to it. */
+    /** Empty if only the tunnel may lead to it. So it is for UDP, where no probe can show that the direct way works. */
     private Optional<Ways> ways(Application application) {
         String own = application.host();
-        return direct.filter(backend -> application.hasPort())
+        return direct.filter(backend ->
+                        application.hasPort() && application.protocol().usesTcp())
                 .flatMap(backend ->
                         own == null ? direct : IpLiteral.parse(own).filter(host -> meansTheSame(host, backend)))
                 .map(host -> new Ways(

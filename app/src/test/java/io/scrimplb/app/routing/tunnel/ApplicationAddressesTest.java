@@ -7,6 +7,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -96,12 +97,13 @@ final class ApplicationAddressesTest {
         InetAddress own = IpLiteral.parse(OWN).orElseThrow();
         addresses.announced(new Announcement(2, null, List.of(web), false, TunnelMode.ON), own);
 
-        assertThat(addresses.offered(number, 80)).containsExactly(new InetSocketAddress("172.17.0.2", 80));
-        assertThat(addresses.offered(number, 22)).isEmpty();
-        assertThat(addresses.offered(0, 80)).isEmpty();
+        assertThat(addresses.offered(new TunnelTarget(number, 80)))
+                .containsExactly(new InetSocketAddress("172.17.0.2", 80));
+        assertThat(addresses.offered(new TunnelTarget(number, 22))).isEmpty();
+        assertThat(addresses.offered(new TunnelTarget(0, 80))).isEmpty();
 
         Application successor = web.at(80, NamedEndpoint.of("other", "172.17.0.2"));
         addresses.announced(new Announcement(3, null, List.of(successor), false, TunnelMode.ON), own);
-        assertThat(addresses.offered(number, 80)).isEmpty();
+        assertThat(addresses.offered(new TunnelTarget(number, 80))).isEmpty();
     }
 }

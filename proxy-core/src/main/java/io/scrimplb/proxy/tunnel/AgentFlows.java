@@ -1,0 +1,245 @@
+package io.scrimplb.proxy.tunnel;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.transport.ByteAllowance;
+import io.scrimplb.proxy.transport.DatagramLink;
+import io.scrimplb.proxy.transport.Dial;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.FileLimit;
+import io.scrimplb.proxy.transport.Loop;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The sockets of the UDP flows at a backend. A socket outlives a stream that is reset or lost. So the application sees the same source port
+ * when the flow comes back through another tunnel, or from the next process of its load balancer. Used on the thread of the tunnels.
+ */
+final class AgentFlows {
+    /** Half of the streams of one tunnel. The others stay for TCP. */
+    static final int MAX_FLOWS = TunnelConnection.SLOTS * TunnelConnection.MAX_STREAMS / 2;
+
+    /** How long a socket waits for its next stream. Longer than it takes to give up a silent tunnel and to open another. */
+    private static final long KEPT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    /** A first datagram up to this size is kept, to try it at the application's next address. */
+    private static final int MAX_SPARE_BYTES = 1_500;
+
+    private static final Duration CONNECT = Duration.ofSeconds(3);
+
+    /** @param number chosen by the load balancer */
+    record Key(TunnelTarget target, long number) {}
+
+    private final EventLoops loops;
+    private final Loop loop;
+    private final long maxFlows;
+    private final ByteAllowance allowance = new ByteAllowance(DatagramFrames.ALL_WAITING_BYTES);
+    private final Map<Key, Flow> flows = new HashMap<>();
+
+    /** Those without a stream, and since when. The oldest comes first. */
+    private final Map<Flow, Long> kept = new LinkedHashMap<>();
+
+    /** @param maxStreams of this process. Flows get a third, since each takes more memory than a stream for TCP */
+    AgentFlows(EventLoops loops, long maxStreams) {
+        this.loops = loops;
+        this.loop = loops.loops().get(0);
+        this.maxFlows = Math.min(Math.min(MAX_FLOWS, maxStreams / 3), FileLimit.OPEN_FILES / 4);
+    }
+
+    /** Whether a flow can have a stream. May close a socket that has none. */
+    boolean makeRoom(Key key) {
+        if (flows.containsKey(key)) {
+            return true;
+        }
+        if (flows.size() >= maxFlows && !kept.isEmpty()) {
+            kept.keySet().iterator().next().end();
+        }
+        return flows.size() < maxFlows;
+    }
+
+    /** Relays the datagrams of a stream, in place of those of the flow's last one. */
+    void relay(Key key, Destination.Sockets to, Channel stream) {
+        Flow flow = flows.computeIfAbsent(key, unknown -> new Flow(key, to));
+        flow.attach(flow.new Side(stream));
+    }
+
+    /** Closes the sockets that have waited in vain. */
+    void expire(long nowNanos) {
+        while (!kept.isEmpty() && nowNanos - kept.values().iterator().next() >= KEPT_NANOS) {
+            kept.keySet().iterator().next().end();
+        }
+    }
+
+    void close() {
+        List.copyOf(flows.values()).forEach(Flow::end);
+    }
+
+    private final class Flow implements DatagramLink.Events {
+        private final Key key;
+        private final Destination.Sockets to;
+        private DatagramLink link = new DatagramLink(this);
+        private int tried;
+        private @Nullable Side side;
+        private @Nullable InetSocketAddress source;
+        private byte @Nullable [] spare;
+        private boolean used;
+        private boolean answered;
+
+        Flow(Key key, Destination.Sockets to) {
+            this.key = key;
+            this.to = to;
+        }
+
+        void attach(Side next) {
+            Side before = side;
+            side = next;
+            kept.remove(this);
+            if (before != null) {
+                before.stream.close();
+            }
+            next.stream.pipeline().addLast(next.frames, next);
+        }
+
+        private void connect() {
+            link = new DatagramLink(this);
+            loops.dialer().link(loop, new Dial(to.addresses().get(tried++), CONNECT, null), 0, link);
+        }
+
+        private void send(ByteBuf datagram) {
+            int address = tried;
+            if (!link.send(datagram) && tried != address) {
+                // The refusal of an earlier datagram has led to the next address.
+                send(datagram);
+                return;
+            }
+            boolean worthKeeping =
+                    !used && tried < to.addresses().size() && datagram.readableBytes() <= MAX_SPARE_BYTES;
+            spare = worthKeeping ? ByteBufUtil.getBytes(datagram) : null;
+            used = true;
+        }
+
+        @Override
+        public void opened() {
+            source = link.source();
+            if (source != null) {
+                to.sources().opened(source);
+                if (side != null) {
+                    side.frames.sendSource(source);
+                }
+            }
+            if (spare != null) {
+                link.send(spare);
+            }
+        }
+
+        @Override
+        public void received(ByteBuf datagram) {
+            answered = true;
+            spare = null;
+            if (side != null) {
+                side.frames.send(datagram);
+            }
+        }
+
+        @Override
+        public void failed(Throwable cause) {
+            forgetSource();
+            if (!answered && tried < to.addresses().size()) {
+                connect();
+                return;
+            }
+            Side last = side;
+            side = null;
+            end();
+            if (last != null) {
+                last.frames.sendUnreachable();
+            }
+        }
+
+        @Override
+        public void lost() {
+            end();
+        }
+
+        void end() {
+            flows.remove(key, this);
+            kept.remove(this);
+            link.close(false);
+            forgetSource();
+            Side last = side;
+            side = null;
+            if (last != null) {
+                last.stream.close();
+            }
+        }
+
+        private void forgetSource() {
+            if (source != null) {
+                to.sources().closed(source);
+                source = null;
+            }
+        }
+
+        /** One stream of the flow. */
+        private final class Side extends ChannelInboundHandlerAdapter {
+            private final Channel stream;
+            private final DatagramFrames frames;
+
+            /** Whether the load balancer has not ended the flow on purpose. */
+            private boolean broken;
+
+            Side(Channel stream) {
+                this.stream = stream;
+                this.frames = new DatagramFrames(stream, allowance, false);
+            }
+
+            @Override
+            public void channelActive(ChannelHandlerContext ctx) {
+                if (side == this && tried == 0) {
+                    connect();
+                } else if (side == this) {
+                    link.read(true);
+                }
+            }
+
+            @Override
+            public void channelRead(ChannelHandlerContext ctx, Object message) {
+                try {
+                    if (side == this) {
+                        send((ByteBuf) message);
+                    }
+                } finally {
+                    ReferenceCountUtil.release(message);
+                }
+            }
+
+            @Override
+            public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+                broken = true;
+                ctx.close();
+            }
+
+            /** Also follows if the stream has never become active. */
+            @Override
+            public void channelUnregistered(ChannelHandlerContext ctx) {
+                if (side == this && broken) {
+                    side = null;
+                    link.read(false);
+                    kept.put(Flow.this, loop.tick());
+                } else if (side == this) {
+                    end();
+                }
+            }
+        }
+    }
+}

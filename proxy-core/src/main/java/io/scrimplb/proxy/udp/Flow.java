@@ -1,0 +1,205 @@
+package io.scrimplb.proxy.udp;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.socket.DatagramChannel;
+import io.scrimplb.proxy.telemetry.AccessLog;
+import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.telemetry.RequestSeverity;
+import io.scrimplb.proxy.transport.DatagramIo;
+import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.upstream.Upstream;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** The datagrams between one client address and one local address, as the client sees them. Belongs to the event loop of the port. */
+final class Flow {
+    /** The default idle time, as in the connection tracking of Linux. A WireGuard client may lose three keepalives in a row. */
+    static final long IDLE_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+    /** The same until the client goes on sending. Most such flows are one query of DNS. */
+    static final long FIRST_IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+    final FlowKey key;
+    final FlowRoute route;
+
+    private final UdpPort port;
+    private final int loop;
+    private final long startMillis = System.currentTimeMillis();
+    private final long startNanos;
+    private Upstream upstream;
+
+    /** Where answers go: to the client or, in a tree, to the parent. */
+    private InetSocketAddress peer;
+
+    private DatagramChannel socket;
+    private long usedNanos;
+    private long firstAnswerNanos = -1;
+    private long bytesIn;
+    private long bytesOut;
+    private int retries;
+
+    /** Whether the client has sent more than its first request. */
+    private boolean lasting;
+
+    /** Why it has no endpoint. It drops datagrams until the next sweep, so that not each of them makes a flow and a record. */
+    private @Nullable ErrorCause failure;
+
+    /** @param number see {@link Dialer#link} */
+    Flow(UdpPort port, FlowKey key, Upstream upstream, DatagramChannel socket, InetSocketAddress peer, long number) {
+        this.port = port;
+        this.key = key;
+        this.upstream = upstream;
+        this.socket = socket;
+        this.peer = peer;
+        this.loop = port.loop.index();
+        this.startNanos = port.loop.now();
+        this.usedNanos = startNanos;
+        this.route = new FlowRoute(this, port, number);
+        upstream.counters().request(loop);
+        port.listener.counters().opened(loop);
+    }
+
+    /** Takes a datagram of the client, which stays the caller's. */
+    void received(DatagramChannel at, InetSocketAddress from, ByteBuf datagram) {
+        socket = at;
+        peer = from;
+        usedNanos = port.loop.now();
+        lasting |= firstAnswerNanos >= 0 || usedNanos - startNanos >= FlowRoute.SETTLE_NANOS;
+        port.used(this, lasting);
+        int bytes = datagram.readableBytes();
+        bytesIn += bytes;
+        upstream.counters().transferred(loop, bytes, 0);
+        port.listener.counters().received(loop, bytes);
+        forward(datagram);
+    }
+
+    void forward(ByteBuf datagram) {
+        if (failure == null) {
+            route.send(datagram);
+        }
+    }
+
+    /** Sends a datagram of the endpoint to the client. */
+    void answer(ByteBuf datagram) {
+        usedNanos = port.loop.now();
+        if (firstAnswerNanos < 0) {
+            firstAnswerNanos = usedNanos - startNanos;
+        }
+        port.used(this, false);
+        int bytes = datagram.readableBytes();
+        if (!sendToPeer(datagram)) {
+            port.dropped(DropReason.CONGESTED);
+            return;
+        }
+        bytesOut += bytes;
+        upstream.counters().transferred(loop, 0, bytes);
+        port.listener.counters().sent(loop, bytes);
+    }
+
+    private boolean sendToPeer(ByteBuf datagram) {
+        try {
+            return DatagramIo.send(socket, datagram, peer);
+        } catch (IOException e) {
+            // A forged sender may have an address to which no route leads.
+            return false;
+        }
+    }
+
+    /** Takes the application as it is now. Returns false if the flow has failed, as it does if its client may no longer use the port. */
+    boolean followRoutes() {
+        Upstream now = port.upstream();
+        if (failure == null && now != upstream) {
+            if (now == null || !now.name().equals(upstream.name())) {
+                fail(ErrorCause.LISTENER_GONE);
+            } else if (!now.admits(key.client().getAddress(), null)) {
+                fail(ErrorCause.NOT_ALLOWED);
+            } else {
+                upstream = now;
+            }
+        }
+        return failure == null;
+    }
+
+    void fail(ErrorCause cause) {
+        failure = cause;
+        retries = route.retries();
+        route.close(false);
+    }
+
+    /** Returns false if the flow has to end. */
+    boolean sweep(long nowNanos) {
+        Duration own = upstream.health().timeouts().tunnelIdle().orElse(null);
+        long idleNanos = own != null ? own.toNanos() : lasting ? IDLE_NANOS : FIRST_IDLE_NANOS;
+        if (nowNanos - usedNanos >= idleNanos || !followRoutes()) {
+            return false;
+        }
+        route.sweep(nowNanos);
+        return true;
+    }
+
+    /** Closes the link, and counts and logs the flow. */
+    void end(@Nullable ErrorCause given) {
+        ErrorCause cause = failure != null ? failure : given;
+        retries = Math.max(retries, route.retries());
+        route.close(port.isHandedOver());
+        port.listener.counters().closed(loop);
+        if (cause != null) {
+            upstream.counters().error(loop, cause);
+            if (!cause.isByClient()) {
+                upstream.counters().failed(loop);
+            }
+        }
+        AccessLog receiver =
+                port.context.accessLog().receiver(upstream.name(), RequestSeverity.of(0, cause, false), true);
+        if (receiver != null) {
+            receiver.write(new AccessRecord(
+                    startMillis,
+                    upstream.name(),
+                    port.listener.name(),
+                    null,
+                    null,
+                    null,
+                    "udp",
+                    0,
+                    bytesIn,
+                    bytesOut,
+                    key.client().getAddress(),
+                    route.address(),
+                    -1,
+                    firstAnswerNanos,
+                    usedNanos - startNanos,
+                    retries,
+                    cause,
+                    null,
+                    null,
+                    null));
+        }
+    }
+
+    /** What another process needs to go on; null if it can as well begin anew. */
+    @Nullable
+    SavedFlow save() {
+        SavedFlow.Route saved = route.save();
+        InetSocketAddress at = socket.localAddress();
+        return saved == null || at == null ? null : new SavedFlow(key, peer, at, lasting, saved);
+    }
+
+    void resume(SavedFlow saved) {
+        lasting = saved.lasting();
+        port.used(this, lasting);
+        route.resume(saved.route());
+    }
+
+    Upstream upstream() {
+        return upstream;
+    }
+
+    long usedNanos() {
+        return usedNanos;
+    }
+}

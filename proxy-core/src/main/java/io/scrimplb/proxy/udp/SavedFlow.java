@@ -1,0 +1,117 @@
+package io.scrimplb.proxy.udp;
+
+import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.transport.DatagramState;
+import io.scrimplb.proxy.transport.Dialer;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.net.UnknownHostException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.List;
+import java.util.StringJoiner;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A flow on its way to the process that replaces this one.
+ *
+ * @param peer gets the answers
+ * @param socket the address that they leave from
+ * @param lasting whether the client has sent more than its first request
+ */
+record SavedFlow(FlowKey key, InetSocketAddress peer, InetSocketAddress socket, boolean lasting, Route route) {
+    /** The first line of a description. A line for each flow follows. */
+    private static final String FORMAT = "udp-flows 1";
+
+    private static final int FIELDS = 9;
+
+    private static final Logger log = LoggerFactory.getLogger(SavedFlow.class);
+
+    /**
+     * @param member offers the endpoint; empty if that is not known
+     * @param number see {@link Dialer#link}
+     * @param descriptor of its socket; -1 for none
+     */
+    record Route(InetSocketAddress endpoint, String member, long number, int descriptor) {
+        /** Each process gives the tunnels its own addresses. */
+        boolean leadsTo(Endpoint other) {
+            InetAddress host = other.address().getAddress();
+            return TunnelAddress.is(endpoint.getAddress()) && TunnelAddress.is(host)
+                    ? other.key().member().equals(member)
+                            && other.address().getPort() == endpoint.getPort()
+                            && TunnelAddress.hostOf(host) == TunnelAddress.hostOf(endpoint.getAddress())
+                    : other.address().equals(endpoint);
+        }
+    }
+
+    static DatagramState describe(List<SavedFlow> flows) {
+        StringJoiner lines = new StringJoiner("\n").add(FORMAT);
+        List<Integer> descriptors = new ArrayList<>();
+        for (SavedFlow flow : flows) {
+            Route route = flow.route;
+            lines.add(String.join(
+                    " ",
+                    text(flow.key.client()),
+                    text(flow.key.local()),
+                    text(flow.peer),
+                    text(flow.socket),
+                    String.valueOf(flow.lasting),
+                    text(route.endpoint),
+                    String.valueOf(route.number),
+                    String.valueOf(route.descriptor >= 0),
+                    URLEncoder.encode(route.member, StandardCharsets.UTF_8)));
+            if (route.descriptor >= 0) {
+                descriptors.add(route.descriptor);
+            }
+        }
+        return new DatagramState(lines.toString(), descriptors);
+    }
+
+    /** Returns no flows if the description has another form. */
+    static List<SavedFlow> read(DatagramState state) {
+        List<String> lines = state.description().lines().toList();
+        if (lines.isEmpty() || !lines.get(0).equals(FORMAT)) {
+            return List.of();
+        }
+        List<SavedFlow> flows = new ArrayList<>();
+        Iterator<Integer> descriptors = state.descriptors().iterator();
+        try {
+            for (String line : lines.subList(1, lines.size())) {
+                String[] field = line.split(" ", FIELDS);
+                Route route = new Route(
+                        address(field[5]),
+                        URLDecoder.decode(field[8], StandardCharsets.UTF_8),
+                        Long.parseLong(field[6]),
+                        Boolean.parseBoolean(field[7]) ? descriptors.next() : -1);
+                flows.add(new SavedFlow(
+                        new FlowKey(address(field[0]), address(field[1])),
+                        address(field[2]),
+                        address(field[3]),
+                        Boolean.parseBoolean(field[4]),
+                        route));
+            }
+        } catch (UnknownHostException | RuntimeException e) {
+            log.warn(
+                    "some UDP flows of the process before begin anew, because their description is not valid: {}",
+                    e.toString());
+        }
+        return flows;
+    }
+
+    private static String text(InetSocketAddress address) {
+        return HexFormat.of().formatHex(address.getAddress().getAddress()) + ':' + address.getPort();
+    }
+
+    private static InetSocketAddress address(String text) throws UnknownHostException {
+        int colon = text.indexOf(':');
+        return new InetSocketAddress(
+                InetAddress.getByAddress(HexFormat.of().parseHex(text, 0, colon)),
+                Integer.parseInt(text.substring(colon + 1)));
+    }
+}

@@ -1,0 +1,429 @@
+package io.scrimplb.proxy.udp;
+
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.socket.DatagramPacket;
+import io.netty.util.concurrent.Future;
+import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.spec.TunnelAddress;
+import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.ByteAllowance;
+import io.scrimplb.proxy.transport.DatagramService;
+import io.scrimplb.proxy.transport.DatagramSockets;
+import io.scrimplb.proxy.transport.DatagramState;
+import io.scrimplb.proxy.transport.Dialer;
+import io.scrimplb.proxy.transport.Footprint;
+import io.scrimplb.proxy.transport.Loop;
+import io.scrimplb.proxy.transport.ProxyHeader;
+import io.scrimplb.proxy.transport.ProxyHeaderParser;
+import io.scrimplb.proxy.transport.Sweepable;
+import io.scrimplb.proxy.tunnel.Destination;
+import io.scrimplb.proxy.upstream.Upstream;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Relays the datagrams of one UDP port. All its sockets and flows are on one event loop. Threads as for {@link DatagramService}. */
+public final class UdpPort implements DatagramService, Sweepable {
+    /** Flows that go to the next process. Datagrams wait in the kernel while their sockets are passed. */
+    static final int MAX_HANDED_OVER = 2_048;
+
+    /** The flows of a port with tunnels at first. A backend may take fewer than this proxy, and tells so only by refusing one. */
+    private static final int FIRST_TUNNEL_ROOM = 1_024;
+
+    /** Each sweep tries this part more, while the flows need it. */
+    private static final int TUNNEL_GROWTH_PART = 32;
+
+    private static final long CALL_SECONDS = 10;
+
+    private static final Logger log = LoggerFactory.getLogger(UdpPort.class);
+
+    final Loop loop;
+    final Dialer dialer;
+    final ProxyContext context;
+    final ListenerHandle listener;
+    final ByteAllowance waiting;
+
+    private final FlowBudget budget;
+    private final Map<FlowKey, Flow> flows = new HashMap<>();
+    private final FlowTable<Flow> table = new FlowTable<>(Flow::usedNanos);
+
+    /** The sockets through which tunnels from parents reach this port. */
+    private final Set<InetSocketAddress> tunnelSources = ConcurrentHashMap.newKeySet();
+
+    private @Nullable DatagramSockets sockets;
+    private boolean tunnelled;
+    private int tunnelRoom = FIRST_TUNNEL_ROOM;
+    private long waitingBytes;
+
+    /** Another process has the flows. This one must neither close their sockets, which may be on their way, nor take their streams back. */
+    private boolean handedOver;
+
+    private boolean closed;
+    private int sweepIndex = NOT_SWEPT;
+
+    /** @param loop serves the port */
+    public UdpPort(Loop loop, Dialer dialer, ProxyContext context, ListenerHandle listener, FlowBudget budget) {
+        this.loop = loop;
+        this.dialer = dialer;
+        this.context = context;
+        this.listener = listener;
+        this.budget = budget;
+        this.waiting = budget.waiting();
+    }
+
+    @Override
+    public List<Loop> loops() {
+        return List.of(loop);
+    }
+
+    @Override
+    public void attach(DatagramSockets.Socket socket) {
+        sockets = socket.port();
+        loop.datagrams().prepare(socket.channel());
+        socket.channel().pipeline().addLast(new Reader(socket));
+    }
+
+    /**
+     * Where a tunnel from a parent leads. Any thread.
+     *
+     * @param bound the address of this port
+     */
+    public Destination fromParent(InetSocketAddress bound) {
+        InetAddress host =
+                bound.getAddress().isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound.getAddress();
+        return new Destination.Sockets(
+                List.of(new InetSocketAddress(host, bound.getPort())), new Destination.Sources() {
+                    @Override
+                    public void opened(InetSocketAddress source) {
+                        tunnelSources.add(source);
+                    }
+
+                    @Override
+                    public void closed(InetSocketAddress source) {
+                        tunnelSources.remove(source);
+                    }
+                });
+    }
+
+    private void read(DatagramSockets.Socket socket, DatagramPacket packet) {
+        loop.tick();
+        InetSocketAddress sender = packet.sender();
+        FlowKey key = listener.forParents() ? keyFromParent(packet) : new FlowKey(sender, packet.recipient());
+        Flow flow = key == null ? null : flows.get(key);
+        if (flow == null && key != null) {
+            Upstream to = admit(key, sender, socket.port().address().getPort());
+            flow = to == null
+                    ? null
+                    : add(new Flow(
+                            this,
+                            key,
+                            to,
+                            socket.channel(),
+                            sender,
+                            ThreadLocalRandom.current().nextLong()));
+        }
+        if (flow != null) {
+            flow.received(socket.channel(), sender, packet.content());
+        }
+    }
+
+    /** Reads the PROXY header that a parent puts before each datagram. Returns null if the datagram is dropped. */
+    private @Nullable FlowKey keyFromParent(DatagramPacket packet) {
+        if (!context.parents().contains(packet.sender().getAddress()) && !tunnelSources.contains(packet.sender())) {
+            dropped(DropReason.REFUSED);
+            return null;
+        }
+        ProxyHeaderParser parser = new ProxyHeaderParser();
+        ProxyHeader header = parser.read(packet.content()) == ProxyHeaderParser.Verdict.HEADER ? parser.header() : null;
+        InetSocketAddress client = header == null ? null : header.client();
+        InetSocketAddress local = header == null ? null : header.destination();
+        if (client == null || local == null) {
+            dropped(DropReason.MALFORMED);
+            return null;
+        }
+        return new FlowKey(client, local);
+    }
+
+    /** Makes room for a new flow, and returns its application. Returns null if the datagram is dropped. */
+    private @Nullable Upstream admit(FlowKey key, InetSocketAddress sender, int port) {
+        Upstream to = closed || handedOver ? null : upstream();
+        InetAddress client = key.client().getAddress();
+        if (to == null
+                || context.bans().contains(client)
+                || !to.admits(client, null)
+                || dialer.breakLoop(sender, port)) {
+            dropped(DropReason.REFUSED);
+            return null;
+        }
+        if (flows.isEmpty()) {
+            noteTunnels(to);
+        }
+        // Two, so that the port shrinks when others need room.
+        if (!makeRoom(2)) {
+            dropped(DropReason.LIMIT);
+            return null;
+        }
+        return to;
+    }
+
+    /** Ends up to so many flows while the table is full. Returns whether it has ended one, or had no need to. */
+    private boolean makeRoom(int most) {
+        int ended = 0;
+        for (; ended < most && table.isFull(room()); ended++) {
+            Flow victim = table.victim(loop.now());
+            if (victim == null) {
+                return ended > 0;
+            }
+            end(victim, null);
+        }
+        return true;
+    }
+
+    private int room() {
+        return Math.min(budget.room(table.size()), tunnelled ? tunnelRoom : Integer.MAX_VALUE);
+    }
+
+    private void noteTunnels(Upstream to) {
+        tunnelled = to.endpoints().stream()
+                .anyMatch(endpoint -> TunnelAddress.is(endpoint.address().getAddress()));
+    }
+
+    /** A backend has refused a flow. Older flows have to make room there too. */
+    void tunnelIsFull() {
+        tunnelRoom = Math.max(FlowTable.MIN_PROBATION, Math.min(tunnelRoom, table.size() / 4 * 3));
+    }
+
+    private Flow add(Flow flow) {
+        if (sweepIndex == NOT_SWEPT) {
+            loop.addToSweep(this);
+        }
+        table.add(flow, room());
+        flows.put(flow.key, flow);
+        budget.count(1);
+        loop.memory().charge(Footprint.FLOW);
+        return flow;
+    }
+
+    private void end(Flow flow, @Nullable ErrorCause cause) {
+        if (flows.remove(flow.key, flow)) {
+            table.remove(flow);
+            budget.count(-1);
+            loop.memory().charge(-Footprint.FLOW);
+            flow.end(cause);
+        }
+    }
+
+    /** @param lasting whether the flow should be established */
+    void used(Flow flow, boolean lasting) {
+        if (!table.used(flow) && lasting) {
+            table.establish(flow, room(), loop.now());
+        }
+    }
+
+    /** The application of the port in the current snapshot; null after the port was closed. */
+    @Nullable
+    Upstream upstream() {
+        return context.snapshot().session(listener);
+    }
+
+    void dropped(DropReason reason) {
+        listener.counters().dropped(loop.index(), reason);
+    }
+
+    boolean isHandedOver() {
+        return handedOver;
+    }
+
+    @Override
+    public void sweep(long nowNanos) {
+        if (handedOver) {
+            return;
+        }
+        waitingBytes = 0;
+        for (Flow flow : table.inOrder()) {
+            if (!flow.sweep(nowNanos)) {
+                end(flow, null);
+            }
+            waitingBytes += flow.route.waitingBytes();
+        }
+        Upstream to = upstream();
+        if (to != null) {
+            noteTunnels(to);
+        }
+        if (table.size() >= tunnelRoom / 2 || tunnelRoom < FIRST_TUNNEL_ROOM) {
+            tunnelRoom = Math.min(FlowBudget.MAX_FLOWS, tunnelRoom + 1 + tunnelRoom / TUNNEL_GROWTH_PART);
+        }
+        makeRoom(table.size() - room());
+        if (flows.isEmpty()) {
+            loop.removeFromSweep(this);
+        }
+    }
+
+    @Override
+    public void endForwarded(Predicate<InetAddress> banned) {
+        for (Flow flow : handedOver ? List.<Flow>of() : table.inOrder()) {
+            if (banned.test(flow.key.client().getAddress())) {
+                end(flow, ErrorCause.BANNED);
+            }
+        }
+    }
+
+    @Override
+    public long heapBytes() {
+        return handedOver ? 0 : (long) flows.size() * Footprint.FLOW + waitingBytes;
+    }
+
+    @Override
+    public boolean isBusy() {
+        return table.onProbation() <= FlowTable.MIN_PROBATION;
+    }
+
+    /** Connections have used up the budget. Established flows end last, and half of them at a time. */
+    @Override
+    public void evict() {
+        int victims = table.onProbation() > 0 ? table.onProbation() : (table.size() + 1) / 2;
+        table.inOrder().subList(0, victims).forEach(flow -> end(flow, ErrorCause.MEMORY_LIMIT));
+    }
+
+    /** The flows end with their port. */
+    @Override
+    public void drain() {}
+
+    @Override
+    public void abort() {
+        closed = true;
+        table.inOrder().forEach(flow -> end(flow, null));
+        loop.removeFromSweep(this);
+    }
+
+    @Override
+    public int sweepIndex() {
+        return sweepIndex;
+    }
+
+    @Override
+    public void sweepIndex(int index) {
+        sweepIndex = index;
+    }
+
+    @Override
+    public DatagramState handOver() {
+        List<SavedFlow> saved = new ArrayList<>();
+        boolean done = await(() -> {
+            handedOver = true;
+            List<Flow> all = table.inOrder();
+            for (int i = all.size() - 1; i >= 0 && saved.size() < MAX_HANDED_OVER; i--) {
+                SavedFlow one = all.get(i).save();
+                if (one != null) {
+                    all.get(i).route.read(false);
+                    saved.add(one);
+                }
+            }
+        });
+        return done ? SavedFlow.describe(saved) : DatagramState.NONE;
+    }
+
+    @Override
+    public void takeOver(DatagramState before) {
+        List<SavedFlow> saved = SavedFlow.read(before);
+        await(() -> {
+            loop.tick();
+            handedOver = false;
+            flows.values().forEach(flow -> flow.route.read(true));
+            Set<Integer> unused = new HashSet<>(before.descriptors());
+            // They come with the most important one first. It has to be established first, and to be the last in the
+            // table's order.
+            List<Flow> resumed = new ArrayList<>();
+            for (SavedFlow one : saved) {
+                Flow flow = resume(one);
+                if (flow != null) {
+                    unused.remove(one.route().descriptor());
+                    resumed.add(flow);
+                }
+            }
+            Collections.reverse(resumed);
+            resumed.forEach(table::used);
+            new DatagramState("", List.copyOf(unused)).discard();
+        });
+    }
+
+    private @Nullable Flow resume(SavedFlow saved) {
+        List<DatagramSockets.Socket> at =
+                sockets == null ? List.of() : sockets.at(saved.socket().getAddress());
+        Upstream to = at.isEmpty() || flows.containsKey(saved.key()) ? null : admit(saved.key(), saved.peer(), 0);
+        if (to == null) {
+            return null;
+        }
+        Flow flow = add(new Flow(
+                this,
+                saved.key(),
+                to,
+                at.get(0).channel(),
+                saved.peer(),
+                saved.route().number()));
+        flow.resume(saved);
+        return flow;
+    }
+
+    /** UDP has no end that could be waited for. */
+    @Override
+    public void close(Runnable closeSockets) {
+        await(this::abort);
+        closeSockets.run();
+    }
+
+    /** Runs a task on the loop. Returns whether it was done in time. */
+    private boolean await(Runnable task) {
+        Future<?> running = loop.executor().submit(task);
+        running.awaitUninterruptibly(CALL_SECONDS, TimeUnit.SECONDS);
+        if (running.cause() != null) {
+            log.error("could not pass on or close the flows of {}", listener.name(), running.cause());
+        }
+        return running.isSuccess();
+    }
+
+    /** The last handler of each socket of the port. */
+    private final class Reader extends ChannelInboundHandlerAdapter {
+        private final DatagramSockets.Socket socket;
+
+        Reader(DatagramSockets.Socket socket) {
+            this.socket = socket;
+        }
+
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            DatagramPacket packet = (DatagramPacket) message;
+            try {
+                read(socket, packet);
+            } finally {
+                packet.release();
+            }
+        }
+
+        @Override
+        public void channelReadComplete(ChannelHandlerContext ctx) {
+            loop.memory().enforce();
+        }
+
+        @Override
+        public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
+            log.debug("a datagram at {} was lost", listener.name(), cause);
+        }
+    }
+}
