@@ -10,6 +10,7 @@ import io.scrimplb.proxy.transport.ByteAllowance;
 import io.scrimplb.proxy.transport.DatagramLink;
 import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.TightAllocator;
+import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.PortUnreachableException;

@@ -101,9 +101,9 @@ public final class TestTunnel implements AutoCloseable {
     }
 
     /** Lets the backend serve an application. Returns its address at the load balancer. */
-    public InetSocketAddress announce(InetSocketAddress application) {
-        announced.put(application.getPort(), List.of(application));
-        return new InetSocketAddress(HOST, application.getPort());
+    public InetSocketAddress announce(InetSocketAddress... application) {
+        announced.put(application[0].getPort(), List.of(application));
+        return new InetSocketAddress(HOST, application[0].getPort());
     }
 
     /** Connections that the load balancer has not closed. */

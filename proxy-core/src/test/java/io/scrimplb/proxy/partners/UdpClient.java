@@ -1,0 +1,75 @@
+package io.scrimplb.proxy.partners;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetSocketAddress;
+import java.net.SocketException;
+import java.net.SocketTimeoutException;
+import java.nio.charset.StandardCharsets;
+
+/** One flow. Texts stand for their bytes. */
+public final class UdpClient implements AutoCloseable {
+    private static final int PATIENCE_MILLIS = 30_000;
+    private static final int REPEAT_MILLIS = 100;
+
+    private final DatagramSocket socket;
+
+    public UdpClient(InetSocketAddress to) {
+        this("127.0.0.1", to);
+    }
+
+    public UdpClient(String from, InetSocketAddress to) {
+        try {
+            socket = new DatagramSocket(new InetSocketAddress(from, 0));
+            socket.connect(to);
+        } catch (SocketException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public void send(String text) throws IOException {
+        byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
+        socket.send(new DatagramPacket(bytes, bytes.length));
+    }
+
+    /** The next datagram. */
+    public String receive() throws IOException {
+        return receive(PATIENCE_MILLIS);
+    }
+
+    private String receive(int millis) throws IOException {
+        DatagramPacket packet = new DatagramPacket(new byte[65_536], 65_536);
+        socket.setSoTimeout(millis);
+        socket.receive(packet);
+        return new String(packet.getData(), 0, packet.getLength(), StandardCharsets.ISO_8859_1);
+    }
+
+    /** Sends a text once, and returns the next datagram. */
+    public String ask(String text) throws IOException {
+        send(text);
+        return receive();
+    }
+
+    /** Repeats a text until it comes back. */
+    public void insist(String text) throws IOException {
+        for (int i = 0; i < PATIENCE_MILLIS / REPEAT_MILLIS; i++) {
+            send(text);
+            try {
+                while (!receive(REPEAT_MILLIS).equals(text)) {
+                    // An answer to an earlier text.
+                }
+                return;
+            } catch (SocketTimeoutException e) {
+                // Once more.
+            }
+        }
+        throw new AssertionError("no answer to " + text);
+    }
+
+    @Override
+    public void close() {
+        socket.close();
+    }
+}
