@@ -45,8 +45,8 @@ public final class Explainer {
         if (open == null) {
             steps.end(
                     Fate.Kind.NO_CONNECTION,
-                    "no listener is open at " + (request.scheme().equals("udp") ? "UDP port " : "port ")
-                            + request.port() + ", so clients cannot connect");
+                    "no listener is open at " + (request.isUdp() ? "UDP port " : "port ") + request.port()
+                            + ", so clients cannot connect");
             steps.advise(listeners.elsewhere(request));
             return steps.build();
         }
@@ -55,7 +55,10 @@ public final class Explainer {
         Upstream session = snapshot.session(handle);
         CompiledListener http = snapshot.http(handle);
         if (bans.contains(request.client())) {
-            steps.end(Fate.Kind.NO_CONNECTION, "the client is banned, so its connections are closed");
+            steps.end(
+                    Fate.Kind.NO_CONNECTION,
+                    "the client is banned, so its "
+                            + (request.isUdp() ? "datagrams are dropped" : "connections are closed"));
             adviseUnban(request.client(), steps);
         } else if (session != null) {
             relay(session, null, request, steps);
@@ -78,7 +81,9 @@ public final class Explainer {
         if (!upstream.admits(request.client(), host)) {
             steps.end(
                     Fate.Kind.NO_CONNECTION,
-                    "the filter allow or deny of " + upstream.name() + " closes the connections of this client");
+                    "the filter allow or deny of " + upstream.name()
+                            + (request.isUdp() ? " drops the datagrams" : " closes the connections")
+                            + " of this client");
             return;
         }
         steps.upstream(new UpstreamPreview(upstream, new BalancedSession(request.client())), upstream, true);

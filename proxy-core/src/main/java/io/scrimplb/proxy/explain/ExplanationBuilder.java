@@ -148,7 +148,9 @@ final class ExplanationBuilder {
             return;
         }
         LocalReply late = preview.isFull() ? LocalReply.OVERLOADED : LocalReply.NO_ENDPOINT;
-        if (!preview.mayWait()) {
+        if (request.isUdp()) {
+            end(Fate.Kind.NO_CONNECTION, "is dropped, because no endpoint of " + name + " takes a new flow");
+        } else if (!preview.mayWait()) {
             end(late);
         } else {
             end(

@@ -122,6 +122,10 @@ public record HypotheticalRequest(
         return new HypotheticalRequest(otherScheme, host, otherPort, target, method, headers, client);
     }
 
+    boolean isUdp() {
+        return scheme.equals("udp");
+    }
+
     /** The URL in its full form. */
     public String url() {
         return origin(scheme, host, port) + (scheme.startsWith("http") ? target : "");

@@ -6,6 +6,7 @@ import io.scrimplb.proxy.routing.CompiledListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -48,7 +49,7 @@ final class OpenListeners {
         Open found = null;
         for (Open one : open) {
             if (one.address().getPort() == request.port()
-                    && one.protocol().equals("udp") == request.scheme().equals("udp")
+                    && one.protocol().equals("udp") == request.isUdp()
                     && (found == null || isAt(one.address().getAddress(), request.host()))) {
                 found = one;
             }
@@ -64,9 +65,16 @@ final class OpenListeners {
     List<String> elsewhere(HypotheticalRequest request) {
         List<String> advice = new ArrayList<>();
         for (Open one : open) {
-            if (!one.handle().forParents()
-                    && one.protocol().startsWith("http")
-                    && request.scheme().startsWith("http")) {
+            if (one.handle().forParents()) {
+                continue;
+            }
+            Upstream session = snapshot.session(one.handle());
+            if (session != null
+                    && one.address().getPort() == request.port()
+                    && !one.protocol().equals(request.scheme())) {
+                advice.add("Use " + request.at(one.protocol(), request.port()).url() + ", where " + session.name()
+                        + " is served.");
+            } else if (one.protocol().startsWith("http") && request.scheme().startsWith("http")) {
                 HypotheticalRequest there =
                         request.at(one.protocol(), one.address().getPort());
                 Route route = there.equals(request) ? null : route(there, one);
