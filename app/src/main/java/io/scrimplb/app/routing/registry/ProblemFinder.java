@@ -32,6 +32,9 @@ final class ProblemFinder {
     /** The same for all applications of one tenant. */
     static final int MAX_PROBLEMS_PER_TENANT = 50;
 
+    /** The UDP ports of DNS, portmap, NTP, SNMP, LDAP, SSDP and memcached, which answer short questions at length (CISA TA14-017A). */
+    private static final Set<Integer> AMPLIFIERS = Set.of(53, 111, 123, 161, 389, 1900, 11211);
+
     private final Problems current = new Problems();
     private Map<String, Set<String>> bySource = Map.of();
     /** The tenant of each application that has one. */
@@ -125,13 +128,12 @@ final class ProblemFinder {
     }
 
     /**
-     * TCP and UDP ports without {@code allow}, whose clients reach the application from its own machine. A child reports those of its own
+     * Raw TCP ports without {@code allow}, whose clients reach the application from its own machine, and UDP ports without it that amplify. A child reports those of its own
      * backends.
      *
      * @param auto handles of the backends that have a tunnel but are reached directly. On this machine that has the same effect
      */
-    static List<Finding> openTunnels(
-            ProxySpec spec, Map<String, RegisteredApplication> applications, Set<String> auto) {
+    static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Set<String> auto) {
         List<Finding> findings = new ArrayList<>();
         for (UpstreamSpec upstream : spec.upstreams()) {
             RegisteredApplication application = applications.get(upstream.name());
@@ -144,19 +146,31 @@ final class ProblemFinder {
                         .map(InetSocketAddress::getAddress)
                         .anyMatch(at ->
                                 TunnelAddress.is(at) || (at.isLoopbackAddress() && auto.contains(offer.source())));
-                if (local && !offer.isChild() && offer.routes().kind().takesWholePort()) {
+                if (local && !offer.isChild() && offer.routes().kind() == RouteSet.Kind.TCP) {
                     findings.add(new Finding(
                             Subject.application(application.name()),
                             "port " + offer.routes().listenPort() + " is open to all, and at " + offer.source()
-                                    + " they seem to be local users, whom "
-                                    + (offer.protocol().usesTcp() ? "a database" : "a name server")
-                                    + " may trust: set the filter allow,"
+                                    + " they seem to be local users, whom a database may trust: set the filter allow,"
                                     + " to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public",
                             offer.source()));
+                } else if (mayAmplify(offer)) {
+                    findings.add(new Finding(
+                            Subject.application(application.name()),
+                            "port " + offer.routes().listenPort()
+                                    + " is open to all, so attackers can aim its answers at others by forging the sender: set the filter allow,"
+                                    + " to [\"0.0.0.0/0\", \"::/0\"] if it is meant to be public",
+                            offer.source(),
+                            Problem::warning));
                 }
             }
         }
         return findings;
+    }
+
+    private static boolean mayAmplify(Offer offer) {
+        return offer.routes().kind() == RouteSet.Kind.UDP
+                && (AMPLIFIERS.contains(offer.routes().port())
+                        || offer.endpoints().stream().anyMatch(at -> AMPLIFIERS.contains(at.getPort())));
     }
 
     /** Offers that are not in use. */

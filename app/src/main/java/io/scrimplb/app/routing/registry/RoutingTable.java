@@ -184,7 +184,7 @@ final class RoutingTable {
             spec = withRevision(next, ++revision);
         }
         findings.addAll(
-                ProblemFinder.openTunnels(spec, applications.applications(), handles(RegisteredMember::hasTunnel)));
+                ProblemFinder.openPorts(spec, applications.applications(), handles(RegisteredMember::hasTunnel)));
         findCertificateHosts(assignment, findings, now);
         findUnusedSettings(policy.shared(), findings);
         routeTexts = RouteTexts.of(assignment, ports);

@@ -3,6 +3,8 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -36,7 +38,17 @@ public record ServedApplication(
 
     /** Whether it has filters that need the client's address, which a parent does not pass on with datagrams. */
     public boolean needsUnknownClient() {
-        return !protocol.usesTcp() && !upstream.filters().isEmpty();
+        return !protocol.usesTcp() && !upstream.filters().stream().allMatch(ServedApplication::allowsAll);
+    }
+
+    private static boolean allowsAll(FilterSpec filter) {
+        return filter instanceof AllowSpec allow
+                && allow.networks().stream()
+                                .filter(network -> network.endsWith("/0"))
+                                .map(network -> network.contains(":"))
+                                .distinct()
+                                .count()
+                        == 2;
     }
 
     /**

@@ -158,6 +158,15 @@ final class RegistryUdpTest {
     }
 
     @Test
+    void aNameServerThatIsOpenToAllIsAProblem() {
+        cluster.backend("a", udp("dns", 8053).at(53, null), udp("vpn", 8500));
+        assertThat(problems()).singleElement().asString().startsWith("application dns: port 8053/udp is open to all");
+
+        cluster.decide("applications", "dns", "{'filters': [{'allow': 'private'}]}");
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
     void theDefaultHealthCheckDoesNotApply() {
         cluster.backend("a", udp("dns", 8053), tcp("db", 8053)).decide("defaults", "applications", "{'health': {}}");
 

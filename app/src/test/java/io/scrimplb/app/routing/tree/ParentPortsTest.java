@@ -93,6 +93,9 @@ class ParentPortsTest {
                 .extracting(one -> one.protocol() + " " + one.listenPort() + " " + one.applicationPort())
                 .containsExactly("UDP 8500 20000");
 
+        cluster.decide("applications", "vpn", "{'filters': [{'allow': ['0.0.0.0/0', '::/0']}]}");
+        assertThat(listeners.get()).hasSize(1);
+
         cluster.decide("applications", "vpn", "{'filters': [{'allow': 'private'}]}");
         assertThat(listeners.get()).isEmpty();
         assertThat(announced.get().applications()).isEmpty();
