@@ -55,7 +55,10 @@ public record SampledRequest(
                 from.application(),
                 path != null,
                 path == null ? from.protocol() : cut(String.valueOf(from.method())),
-                path == null ? cut(Objects.toString(from.host(), "")) + ":" + from.listener() : url(from, path),
+                path == null
+                        ? cut(Objects.toString(from.host(), "")) + ":"
+                                + from.listener().replace("/udp", "")
+                        : url(from, path),
                 from.status(),
                 from.firstByteNanos() < 0 ? from.totalNanos() : from.firstByteNanos(),
                 JsonLineFormat.address(from.backend()),

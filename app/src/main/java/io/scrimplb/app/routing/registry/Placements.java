@@ -7,6 +7,7 @@ import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -55,6 +56,15 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                         + "; choose another name, or give it the same domains and paths to share its requests");
             }
             holder(name, offer).ifPresent(obstacles::add);
+            if (wanted.host() == null
+                    && wanted.hasPort()
+                    && wanted.applicationPort() == routes.port()
+                    && facts.address()
+                            .filter(host -> table.wouldListenAt(new InetSocketAddress(host, routes.port())))
+                            .isPresent()) {
+                obstacles.add("the application and the load balancer cannot both have port " + routes.listenPort()
+                        + " of one machine; change one of the two");
+            }
             applications
                     .claims()
                     .policy()

@@ -110,6 +110,14 @@ final class RoutingTable {
         return routeTexts.getOrDefault(application, RouteTexts.NONE);
     }
 
+    /** Whether a listener at the port of an endpoint would get what is sent to that endpoint. */
+    boolean wouldListenAt(InetSocketAddress endpoint) {
+        return spec.listeners().stream()
+                .limit(1)
+                .anyMatch(any -> addresses.isBoundAt(
+                        new InetSocketAddress(any.address().getAddress(), endpoint.getPort()), endpoint));
+    }
+
     /** Whether a member does not get all that it offers. */
     boolean isRefusedSomething(RegisteredMember known) {
         return !problemFinder.bySource().getOrDefault(known.handle, Set.of()).isEmpty();

@@ -132,8 +132,10 @@ final class BackendStatus implements MembershipEvents {
         List<String> routes = new ArrayList<>();
         String port = application.listenPort() == null ? "" : ":" + application.listenPort() + " ";
         List<String> domains = application.domains().isEmpty() ? List.of("*") : application.domains();
-        for (String domain : domains) {
-            application.paths().forEach(path -> routes.add(port + domain + path));
+        if (application.protocol().takesWholePort()) {
+            routes.add(port + application.protocol().label());
+        } else {
+            domains.forEach(domain -> application.paths().forEach(path -> routes.add(port + domain + path)));
         }
         List<EndpointStatus> stopped = application.isStopped()
                 ? List.of(new EndpointStatus(

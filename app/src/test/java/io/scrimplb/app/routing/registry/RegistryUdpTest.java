@@ -155,6 +155,10 @@ final class RegistryUdpTest {
         assertThat(cluster.endpoints("admin")).hasSize(1);
         assertThat(cluster.endpoints("http")).hasSize(1);
         assertThat(cluster.endpoints("loop")).isEmpty();
+        assertThat(adding("a", udp("same", 8600).at(8600, null)).notes())
+                .singleElement()
+                .asString()
+                .contains("cannot both have port 8600/udp");
     }
 
     @Test
