@@ -5,18 +5,19 @@ import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.epoll.EpollDatagramChannelConfig;
+import io.netty.channel.nio.AbstractNioChannel;
 import io.netty.channel.socket.DatagramChannel;
-import io.netty.channel.socket.DatagramPacket;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.util.UncheckedBooleanSupplier;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -47,8 +48,7 @@ public final class DatagramIo {
     /** Sets how a socket is read. To be called before its first read. */
     public void prepare(DatagramChannel socket) {
         socket.config().setRecvByteBufAllocator(reads).setAllocator(TightAllocator.INSTANCE);
-        // One datagram that cannot be sent says nothing about the next.
-        socket.config().setAutoClose(false);
+
         if (socket.config() instanceof EpollDatagramChannelConfig epoll) {
             epoll.setMaxDatagramPayloadSize(MAX_BYTES);
         }
@@ -57,29 +57,43 @@ public final class DatagramIo {
     /**
      * Sends a datagram now or never. It still belongs to the caller.
      *
+     * @param datagram in one piece of direct memory
      * @param to null for a connected socket
      * @return false if the socket takes no more at the moment
-     * @throws IOException as the kernel reports it. With NIO, the socket's handlers get the exception instead
+     * @throws IOException as the kernel reports it
      */
     public static boolean send(Channel socket, ByteBuf datagram, @Nullable InetSocketAddress to) throws IOException {
         if (!socket.isOpen()) {
             return false;
         }
-        int from = datagram.readerIndex();
-        int end = datagram.writerIndex();
-        if (socket instanceof UnixChannel unix && unix.fd() instanceof Socket direct && datagram.hasMemoryAddress()) {
-            int sent = to == null
-                    ? direct.sendAddress(datagram.memoryAddress(), from, end)
-                    : direct.sendToAddress(datagram.memoryAddress(), from, end, to.getAddress(), to.getPort());
-            return sent == end - from;
+        int length = datagram.readableBytes();
+        ByteBuffer bytes = datagram.internalNioBuffer(datagram.readerIndex(), length);
+        if (socket instanceof UnixChannel unix) {
+            Socket direct = (Socket) unix.fd();
+            return length
+                    == (to == null
+                            ? direct.send(bytes, bytes.position(), bytes.limit())
+                            : direct.sendTo(bytes, bytes.position(), bytes.limit(), to.getAddress(), to.getPort()));
         }
-        ChannelOutboundBuffer waiting = socket.unsafe().outboundBuffer();
-        if (waiting == null || !waiting.isEmpty()) {
-            return false;
+        var jdk = (java.nio.channels.DatagramChannel) ((AbstractNioChannel.NioUnsafe) socket.unsafe()).ch();
+        if (to == null && length == 0) {
+            sendEmpty(jdk);
+            return true;
         }
-        ByteBuf copy = socket.alloc().directBuffer(end - from).writeBytes(datagram, from, end - from);
-        socket.writeAndFlush(to == null ? copy : new DatagramPacket(copy, to), socket.voidPromise());
-        return true;
+        return length == (to == null ? jdk.write(bytes) : jdk.send(bytes, to));
+    }
+
+    /** The JDK sends no empty datagram by a connected socket. So another socket shares its address for a moment; answers go to the first. */
+    private static void sendEmpty(java.nio.channels.DatagramChannel connected) throws IOException {
+        connected.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+        try (var other = java.nio.channels.DatagramChannel.open()) {
+            other.setOption(StandardSocketOptions.SO_REUSEADDR, true)
+                    .bind(connected.getLocalAddress())
+                    .configureBlocking(false);
+            other.send(ByteBuffer.allocate(0), connected.getRemoteAddress());
+        } finally {
+            connected.setOption(StandardSocketOptions.SO_REUSEADDR, false);
+        }
     }
 
     /** To be called after the loop has ended. */

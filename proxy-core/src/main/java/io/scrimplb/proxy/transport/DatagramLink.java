@@ -118,7 +118,7 @@ public final class DatagramLink extends ChannelInboundHandlerAdapter {
             return ((Carrier) to.pipeline().first()).send(datagram);
         }
         try {
-            return DatagramIo.send(to, datagram, null) && open;
+            return DatagramIo.send(to, datagram, null);
         } catch (IOException e) {
             judge(e);
             return false;

@@ -332,10 +332,10 @@ class UdpTest {
             client().ask("flow");
         }
 
-        RawClient tcp = proxy.with(RawClient.connect(proxy.address("raw")));
-        tcp.send("hello");
-
-        assertThat(tcp.exactText(5)).isEqualTo("hello");
+        try (RawClient tcp = RawClient.connect(proxy.address("raw"))) {
+            tcp.send("hello");
+            assertThat(tcp.exactText(5)).isEqualTo("hello");
+        }
     }
 
     @Test

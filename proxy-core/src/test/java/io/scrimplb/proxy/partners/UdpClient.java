@@ -11,19 +11,23 @@ import java.nio.charset.StandardCharsets;
 
 /** One flow. Texts stand for their bytes. */
 public final class UdpClient implements AutoCloseable {
-    private static final int PATIENCE_MILLIS = 30_000;
+    private static final int PATIENCE_MILLIS = Integer.getInteger("pat", 30_000);
     private static final int REPEAT_MILLIS = 100;
 
+    /** Not connected, because the JDK would send no empty datagram then. */
     private final DatagramSocket socket;
+
+    private final InetSocketAddress to;
 
     public UdpClient(InetSocketAddress to) {
         this("127.0.0.1", to);
     }
 
     public UdpClient(String from, InetSocketAddress to) {
+        this.to = to;
         try {
             socket = new DatagramSocket(new InetSocketAddress(from, 0));
-            socket.connect(to);
+
         } catch (SocketException e) {
             throw new UncheckedIOException(e);
         }
@@ -31,7 +35,7 @@ public final class UdpClient implements AutoCloseable {
 
     public void send(String text) throws IOException {
         byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-        socket.send(new DatagramPacket(bytes, bytes.length));
+        socket.send(new DatagramPacket(bytes, bytes.length, to));
     }
 
     /** The next datagram. */
@@ -43,6 +47,9 @@ public final class UdpClient implements AutoCloseable {
         DatagramPacket packet = new DatagramPacket(new byte[65_536], 65_536);
         socket.setSoTimeout(millis);
         socket.receive(packet);
+        if (!packet.getSocketAddress().equals(to)) {
+            throw new AssertionError("an answer came from " + packet.getSocketAddress());
+        }
         return new String(packet.getData(), 0, packet.getLength(), StandardCharsets.ISO_8859_1);
     }
 
