@@ -11,6 +11,8 @@ import io.scrimplb.app.config.DockerConfig;
 import io.scrimplb.app.containers.engine.EngineClient;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
@@ -26,6 +28,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(300)
@@ -123,6 +127,19 @@ final class ContainerWatcherTest {
         engine.destroy("web-1");
         awaitAnnounced("blog-web/web-2");
         assertThat(problems).isEmpty();
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void aUdpContainerInTheNetworkOfTheHostIsAnEndpointWhenItHasItsUdpPort() throws IOException {
+        ObjectNode game = container("game", "", port, "scrimp.listen-port=8777", "scrimp.port=" + port + "/udp");
+        game.withObject("/HostConfig").put("NetworkMode", "host");
+        watch(game);
+        awaitAnnounced("game?");
+
+        try (DatagramSocket program = new DatagramSocket(port, InetAddress.getLoopbackAddress())) {
+            awaitAnnounced("game/game");
+        }
     }
 
     @Test

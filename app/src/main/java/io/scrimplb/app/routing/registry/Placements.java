@@ -7,6 +7,7 @@ import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.wire.WireLimits;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,7 +60,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             if (wanted.host() == null
                     && wanted.hasPort()
                     && wanted.applicationPort() == routes.port()
-                    && facts.address()
+                    && (member.self ? Optional.of(InetAddress.getLoopbackAddress()) : facts.address())
                             .filter(host -> table.wouldListenAt(new InetSocketAddress(host, routes.port())))
                             .isPresent()) {
                 obstacles.add("the application and the load balancer cannot both have port " + routes.listenPort()

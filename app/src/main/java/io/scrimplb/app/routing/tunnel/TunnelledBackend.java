@@ -17,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -132,6 +133,20 @@ final class TunnelledBackend {
         // If the two differ, there is a NAT, and whatever answers at either address is another machine.
         return Optional.of(own)
                 .filter(at -> at.equals(seen) && PrivateAddresses.isPrivate(at) && !at.isLinkLocalAddress());
+    }
+
+    /** The UDP applications on this machine that have the port of their own listener. The registry cannot see that behind a tunnel. */
+    List<Application> atOwnListener() {
+        List<Application> same = announcement.applications().stream()
+                .filter(one -> !one.protocol().usesTcp()
+                        && one.host() == null
+                        && Objects.equals(one.listenPort(), one.applicationPort()))
+                .toList();
+        return !same.isEmpty()
+                        && facts.address().filter(HostAddresses::isLocal).isPresent()
+                        && HostAddresses.isLocal(member.address().getAddress())
+                ? same
+                : List.of();
     }
 
     /** Whether its tunnel confirms the direct address. Another load balancer may have reported that, from another network. */

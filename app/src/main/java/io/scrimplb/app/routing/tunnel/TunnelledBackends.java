@@ -222,10 +222,16 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         }
     }
 
-    /** Backends that cannot be reached for want of a tunnel. */
+    /** Backends that cannot be reached for want of a tunnel, or whose tunnel leads back here. */
     synchronized List<Problem> problems(Instant now) {
         List<Problem> problems = new ArrayList<>();
         for (TunnelledBackend backend : backends.values()) {
+            backend.atOwnListener().stream()
+                    .limit(1)
+                    .forEach(one -> problems.add(new Problem(
+                            Subject.application(one.name()),
+                            "it and the load balancer cannot both have port " + one.applicationPort()
+                                    + "/udp of one machine; change one of the two")));
             Instant since = backend.downSince;
             if (since == null || backend.isDirect() || backend.isLeaving()) {
                 continue;

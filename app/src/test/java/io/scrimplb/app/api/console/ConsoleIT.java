@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.ApplicationFlag;
+import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -198,6 +199,32 @@ class ConsoleIT {
         browser.press("Remove\u2026");
         browser.press("Remove moved");
         Browser.until("it is served again", () -> served("www").startsWith("HTTP/1.1 200"));
+    }
+
+    @Test
+    void aUdpApplicationNeedsAPublicPortAndHasNoFieldsForHttp() throws Exception {
+        go("/add");
+        browser.click("[name=place][value=address]");
+        browser.type("[name=name]", "game");
+        browser.type("[name=target]", "192.0.2.1:7777");
+        browser.click("details summary");
+        browser.click("[name=protocol] [value=udp]");
+        browser.awaitText("main", "Fill in the public port.");
+        assertThat(browser.text("main")).doesNotContain("Domains", "Health check", "Headers");
+
+        int port = RefusingAddress.portForLater();
+        browser.type("[name=listenPort]", Integer.toString(port));
+        browser.awaitText("main", "game is served at udp://*:" + port);
+        browser.picture("udp-form");
+        browser.press("Add application");
+        browser.awaitText("main", "Port " + port + "/udp");
+        browser.awaitText("main", "Flows");
+        browser.picture("udp-page");
+
+        browser.press("Edit");
+        browser.press("Remove\u2026");
+        browser.press("Remove game");
+        browser.awaitNoLine("main", "game");
     }
 
     @Test

@@ -113,6 +113,13 @@ final class UdpApplicationTest {
     }
 
     @Test
+    void anApplicationOfThisMachineCannotHaveItsOwnListenPort() throws Exception {
+        assertThat(lb.admin("POST /api/v1/local-applications", "{'application': 'vpn=" + port + "/udp@" + port + "'}")
+                        .body())
+                .contains("cannot both have port " + port + "/udp");
+    }
+
+    @Test
     void aServerWithoutABackendIsServedWithoutACheck() throws Exception {
         String body = "{'port': " + application.getLocalPort() + ", 'protocol': 'udp', 'listen-port': " + port + "}";
 
