@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 
 /** One flow. Texts stand for their bytes. */
 public final class UdpClient implements AutoCloseable {
-    private static final int PATIENCE_MILLIS = Integer.getInteger("pat", 30_000);
+    private static final int PATIENCE_MILLIS = 30_000;
     private static final int REPEAT_MILLIS = 100;
 
     /** Not connected, because the JDK would send no empty datagram then. */

@@ -36,11 +36,6 @@ public record ServedApplication(
         return upstream.name();
     }
 
-    /** Whether it has filters that need the client's address, which a parent does not pass on with datagrams. */
-    public boolean needsUnknownClient() {
-        return !protocol.usesTcp() && !upstream.filters().stream().allMatch(ServedApplication::allowsAll);
-    }
-
     private static boolean allowsAll(FilterSpec filter) {
         return filter instanceof AllowSpec allow
                 && allow.networks().stream()

@@ -104,11 +104,7 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
         List<String> problems = new ArrayList<>();
         for (ServedApplication application : served) {
             Consumer<String> problem = line -> problems.add("application " + application.name() + " " + line);
-            if (application.needsUnknownClient()) {
-                problem.accept(
-                        "is not announced: it has allow or deny, but by UDP only the top of a tree knows the client's address; set that filter at the top instead");
-                continue;
-            }
+
             List<String> path = path(application, self);
             Optional<Routes> routes = routes(application, problem);
             if (application.versions().size() > Branch.MAX_VERSIONS) {

@@ -115,10 +115,7 @@ public final class ParentPorts {
         List<RouteSpec> routes = new ArrayList<>(spec.routes());
         slots.forEach((key, slot) -> {
             ServedApplication application = slot.served;
-            if (application != null
-                    && slot.isOpen(now)
-                    && upstreams.contains(key.application())
-                    && !application.needsUnknownClient()) {
+            if (application != null && slot.isOpen(now) && upstreams.contains(key.application())) {
                 listen(application, key.version(), slot.port, listeners, routes);
             }
         });
