@@ -2,11 +2,15 @@ package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.listener.Listeners;
 import io.scrimplb.proxy.tls.TlsContextFactory;
+import io.scrimplb.proxy.transport.BoundPort;
+import io.scrimplb.proxy.transport.DatagramSockets;
 import io.scrimplb.proxy.transport.DatagramState;
 import io.scrimplb.proxy.transport.InheritedSockets;
 import io.scrimplb.proxy.transport.ListenAddress;
 import io.scrimplb.proxy.transport.SocketApi;
+import io.scrimplb.proxy.udp.UdpPort;
 import java.net.InetSocketAddress;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -75,6 +79,18 @@ public final class SocketHandover {
                 }
             });
             return shared;
+        }
+    }
+
+    /** Whether a UDP port leads to a tunnel that is not open yet. Its flows would pause, and are better left to the other proxy for now. */
+    public boolean lacksTunnel() {
+        synchronized (lock) {
+            List<BoundPort> ports = new ArrayList<>();
+            listeners.forEachOpen((address, sockets) -> ports.add(sockets));
+            return ports.stream()
+                    .anyMatch(port -> port instanceof DatagramSockets sockets
+                            && sockets.service() instanceof UdpPort udp
+                            && udp.lacksTunnel());
         }
     }
 

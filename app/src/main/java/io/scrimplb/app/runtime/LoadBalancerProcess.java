@@ -52,6 +52,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     /** The default time limit of a health check is 2 s. */
     private static final Duration FIRST_CHECKS = Duration.ofMillis(2_500);
 
+    /** A backend connects again within a second or two. */
+    private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
+
     /** Settings with which the proxy uses epoll if it can. */
     private static final Set<ProxyOptions.Transport> EPOLL =
             EnumSet.of(ProxyOptions.Transport.AUTO, ProxyOptions.Transport.EPOLL);
@@ -193,10 +196,13 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
         }
     }
 
-    /** The load balancer before this one serves meanwhile, so no client has to wait for a check. */
+    /** The load balancer before this one serves meanwhile, so no client has to wait for a check, and no UDP flow for a tunnel. */
     private static void awaitFirstChecks(LoadBalancer next) {
         long start = System.nanoTime();
         while (!next.proxy().healthChecks().areAllChecked() && System.nanoTime() - start < FIRST_CHECKS.toNanos()) {
+            LockSupport.parkNanos(POLL_NANOS);
+        }
+        while (next.proxy().handover().lacksTunnel() && System.nanoTime() - start < FIRST_TUNNELS.toNanos()) {
             LockSupport.parkNanos(POLL_NANOS);
         }
     }

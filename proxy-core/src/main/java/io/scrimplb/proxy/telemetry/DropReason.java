@@ -2,11 +2,11 @@ package io.scrimplb.proxy.telemetry;
 
 /** Why a datagram at a UDP port was dropped; the metric label {@code reason}. */
 public enum DropReason {
-    /** It is no QUIC packet, is too short, or has an invalid token. */
+    /** It is no QUIC packet, is too short, or has an invalid token; or it comes from a parent, and does not name its client. */
     MALFORMED("malformed"),
     /** It belongs to no QUIC connection that is open. */
     NO_CONNECTION("no-connection"),
-    /** Its sender is banned or not allowed. */
+    /** Its sender is banned or not allowed, or is this proxy itself. */
     REFUSED("refused"),
     /** A limit leaves no room for a further flow or connection. */
     LIMIT("limit"),

@@ -72,7 +72,7 @@ class ParentPortsTest {
     }
 
     @Test
-    void parentsGetAUdpPortUnlessItsFiltersNeedTheClientsAddress() {
+    void parentsGetAUdpPortAlsoIfItsFiltersNeedTheClientsAddress() {
         ParentPorts ports = new ParentPorts(PortRange.of(20_000), HERE, Map.of());
         cluster.announce("host", TestCluster.udp("vpn", 8500));
         Supplier<List<ListenerSpec>> listeners = () -> ports
@@ -93,13 +93,9 @@ class ParentPortsTest {
                 .extracting(one -> one.protocol() + " " + one.listenPort() + " " + one.applicationPort())
                 .containsExactly("UDP 8500 20000");
 
-        cluster.decide("applications", "vpn", "{'filters': [{'allow': ['0.0.0.0/0', '::/0']}]}");
-        assertThat(listeners.get()).hasSize(1);
-
         cluster.decide("applications", "vpn", "{'filters': [{'allow': 'private'}]}");
-        assertThat(listeners.get()).isEmpty();
-        assertThat(announced.get().applications()).isEmpty();
-        assertThat(announced.get().problems()).singleElement().asString().contains("at the top instead");
+        assertThat(listeners.get()).hasSize(1);
+        assertThat(announced.get().applications()).hasSize(1);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.tunnel;
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
@@ -51,6 +52,29 @@ final class ApplicationAddressesTest {
         addresses.announced(Announcement.NONE, IpLiteral.parse(OWN).orElseThrow());
 
         assertThat(addresses.offers(SHOP)).isFalse();
+    }
+
+    @Test
+    void aPortIsOfferedOnlyForTheProtocolThatItWasAnnouncedWith() {
+        ApplicationAddresses addresses = announced(TunnelMode.ON, null, OWN, SHOP);
+        Application vpn = TestCluster.udp("vpn", 8500);
+        Application container = vpn.at(53, NamedEndpoint.of("one", "172.17.0.2"));
+        addresses.announced(
+                new Announcement(2, null, List.of(reachedAt(SHOP, "shop"), vpn, container), false, TunnelMode.ON),
+                IpLiteral.parse(OWN).orElseThrow());
+
+        for (boolean udp : List.of(false, true)) {
+            assertThat(addresses.offered(new TunnelTarget(0, SHOP, udp)).isEmpty())
+                    .isEqualTo(udp);
+            assertThat(addresses
+                            .offered(new TunnelTarget(0, vpn.applicationPort(), udp))
+                            .isEmpty())
+                    .isEqualTo(!udp);
+            assertThat(addresses
+                            .offered(new TunnelTarget(ApplicationAddresses.hostNumber(container), 53, udp))
+                            .isEmpty())
+                    .isEqualTo(!udp);
+        }
     }
 
     @Test
