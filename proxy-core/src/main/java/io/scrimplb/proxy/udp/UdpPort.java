@@ -16,8 +16,6 @@ import io.scrimplb.proxy.transport.DatagramState;
 import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.ProxyHeader;
-import io.scrimplb.proxy.transport.ProxyHeaderParser;
 import io.scrimplb.proxy.transport.Sweepable;
 import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.upstream.Upstream;
@@ -30,7 +28,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -62,9 +59,7 @@ public final class UdpPort implements DatagramService, Sweepable {
     private final FlowBudget budget;
     private final Map<FlowKey, Flow> flows = new HashMap<>();
     private final FlowTable<Flow> table = new FlowTable<>(Flow::usedNanos);
-
-    /** The sockets through which tunnels from parents reach this port. */
-    private final Set<InetSocketAddress> tunnelSources = ConcurrentHashMap.newKeySet();
+    private final ParentDatagrams parents = new ParentDatagrams();
 
     private @Nullable DatagramSockets sockets;
     private boolean tunnelled;
@@ -105,26 +100,19 @@ public final class UdpPort implements DatagramService, Sweepable {
      * @param bound the address of this port
      */
     public Destination fromParent(InetSocketAddress bound) {
-        InetAddress host =
-                bound.getAddress().isAnyLocalAddress() ? InetAddress.getLoopbackAddress() : bound.getAddress();
-        return new Destination.Sockets(
-                List.of(new InetSocketAddress(host, bound.getPort())), new Destination.Sources() {
-                    @Override
-                    public void opened(InetSocketAddress source) {
-                        tunnelSources.add(source);
-                    }
+        return parents.destination(bound);
+    }
 
-                    @Override
-                    public void closed(InetSocketAddress source) {
-                        tunnelSources.remove(source);
-                    }
-                });
+    /** Whether an endpoint is behind a tunnel that is not open. Any thread. */
+    public boolean lacksTunnel() {
+        Upstream to = upstream();
+        return to != null && to.endpoints().stream().anyMatch(endpoint -> dialer.lacksTunnel(endpoint.address()));
     }
 
     private void read(DatagramSockets.Socket socket, DatagramPacket packet) {
         loop.tick();
         InetSocketAddress sender = packet.sender();
-        FlowKey key = listener.forParents() ? keyFromParent(packet) : new FlowKey(sender, packet.recipient());
+        FlowKey key = listener.forParents() ? parents.keyOf(packet, this) : new FlowKey(sender, packet.recipient());
         Flow flow = key == null ? null : flows.get(key);
         if (flow == null && key != null) {
             Upstream to = admit(key, sender, socket.port().address().getPort());
@@ -141,23 +129,6 @@ public final class UdpPort implements DatagramService, Sweepable {
         if (flow != null) {
             flow.received(socket.channel(), sender, packet.content());
         }
-    }
-
-    /** Reads the PROXY header that a parent puts before each datagram. Returns null if the datagram is dropped. */
-    private @Nullable FlowKey keyFromParent(DatagramPacket packet) {
-        if (!context.parents().contains(packet.sender().getAddress()) && !tunnelSources.contains(packet.sender())) {
-            dropped(DropReason.REFUSED);
-            return null;
-        }
-        ProxyHeaderParser parser = new ProxyHeaderParser();
-        ProxyHeader header = parser.read(packet.content()) == ProxyHeaderParser.Verdict.HEADER ? parser.header() : null;
-        InetSocketAddress client = header == null ? null : header.client();
-        InetSocketAddress local = header == null ? null : header.destination();
-        if (client == null || local == null) {
-            dropped(DropReason.MALFORMED);
-            return null;
-        }
-        return new FlowKey(client, local);
     }
 
     /** Makes room for a new flow, and returns its application. Returns null if the datagram is dropped. */

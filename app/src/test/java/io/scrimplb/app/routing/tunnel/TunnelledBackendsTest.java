@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.tunnel;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -184,6 +185,28 @@ final class TunnelledBackendsTest {
         TunnelledBackend pi = backend(new Announcement(1, own, List.of(http("shop", "shop.test")), false, mode), seen);
 
         assertThat(pi.directAddress()).isEqualTo(IpLiteral.parse(own).filter(address -> tried));
+    }
+
+    @Test
+    void udpStaysInTheTunnelWhileTcpAtTheSamePortGoesDirect() {
+        Application vpn = TestCluster.udp("vpn", 8500);
+        Application shop = http("shop", "shop.test");
+        TunnelledBackend pi = backend(new Announcement(1, HOME, List.of(shop, vpn), false, TunnelMode.AUTO), HOME);
+        assertThat(vpn.applicationPort()).isEqualTo(shop.applicationPort());
+        pi.address = Optional.of(TunnelAddress.of(1));
+
+        pi.path.due(ways -> false, 0).forEach(ways -> pi.path.answered(ways, PathChoice.Answer.DIRECTLY));
+        List<Application> passed = new ArrayList<>();
+        pi.announceTo(new MembershipEvents() {
+            @Override
+            public void announced(Member member, Announcement announcement, MemberFacts facts) {
+                passed.addAll(announcement.applications());
+            }
+        });
+
+        assertThat(passed)
+                .extracting(Application::host)
+                .containsExactly(null, TunnelAddress.of(1).getHostAddress());
     }
 
     /** The facts may be those of another load balancer, which is in the backend's network. */
