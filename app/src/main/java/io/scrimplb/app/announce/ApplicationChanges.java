@@ -23,6 +23,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -166,8 +167,13 @@ public final class ApplicationChanges implements MembershipEvents {
 
     /** The question whether it is served is repeated until it is. */
     private Placement ask(Inquiry.Question question, ApplicationFlag flag) throws RefusedException {
-        // The load balancer looks only at the routes. A directory has no port yet, and a host name no address.
-        Application application = flag.toConfig().toApplication().at(1, null);
+        // The load balancer looks only at the routes, and at a port that may be its own. A directory has no port yet,
+        // and a host name no address.
+        Application wanted = flag.toConfig().toApplication();
+        Application application =
+                wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
+                        ? wanted
+                        : wanted.at(1, null);
         long number = ++lastNumber;
         long end = System.nanoTime() + PATIENCE.toNanos();
         boolean answered = false;

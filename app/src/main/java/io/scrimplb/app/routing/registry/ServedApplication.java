@@ -3,8 +3,6 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
-import io.scrimplb.proxy.spec.AllowSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -34,16 +32,6 @@ public record ServedApplication(
 
     public String name() {
         return upstream.name();
-    }
-
-    private static boolean allowsAll(FilterSpec filter) {
-        return filter instanceof AllowSpec allow
-                && allow.networks().stream()
-                                .filter(network -> network.endsWith("/0"))
-                                .map(network -> network.contains(":"))
-                                .distinct()
-                                .count()
-                        == 2;
     }
 
     /**

@@ -134,6 +134,19 @@ final class TunnelledBackendsTest {
     }
 
     @Test
+    void aUdpPortThatIsItsOwnListenPortIsAProblemOnlyOnThisMachine() {
+        var vpn = new Announcement(1, null, List.of(TestCluster.udp("vpn", 8500).at(8500, null)), false, TunnelMode.ON);
+        tunnels.announced(join("pi"), vpn, BEHIND_NAT);
+        assertThat(problemsLater()).noneMatch(line -> line.contains("8500"));
+
+        Member local = new Member("local", "local", Role.BACKEND, new InetSocketAddress("127.0.0.1", 10_000));
+        members.add(local);
+        tunnels.viewChanged(new ClusterView(SELF, members, Set.of()));
+        tunnels.announced(local, vpn, new MemberFacts(SHOP, IpLiteral.parse("127.0.0.1")));
+        assertThat(problemsLater()).anyMatch(line -> line.contains("cannot both have port 8500/udp"));
+    }
+
+    @Test
     void aLastWordAfterLeavingIsPassedOnAndIsNoProblem() {
         tunnels.announced(backend("gone"), shop(TunnelMode.ON), BEHIND_NAT);
 
