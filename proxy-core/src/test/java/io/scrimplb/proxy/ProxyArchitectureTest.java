@@ -32,6 +32,7 @@ final class ProxyArchitectureTest {
             "h3",
             "check",
             "tcp",
+            "udp",
             "listener",
             "explain",
             "");
@@ -75,6 +76,7 @@ final class ProxyArchitectureTest {
                 "h3",
                 "check",
                 "tcp",
+                "udp",
                 "listener",
                 "");
     }

@@ -3,10 +3,12 @@ package io.scrimplb.app.routing.tunnel;
 import static io.scrimplb.app.routing.registry.TestCluster.reachedAt;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.tunnel.TunnelTarget;
 import io.scrimplb.seed.io.IpLiteral;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,6 +55,29 @@ final class ApplicationAddressesTest {
     }
 
     @Test
+    void aPortIsOfferedOnlyForTheProtocolThatItWasAnnouncedWith() {
+        ApplicationAddresses addresses = announced(TunnelMode.ON, null, OWN, SHOP);
+        Application vpn = TestCluster.udp("vpn", 8500);
+        Application container = vpn.at(53, NamedEndpoint.of("one", "172.17.0.2"));
+        addresses.announced(
+                new Announcement(2, null, List.of(reachedAt(SHOP, "shop"), vpn, container), false, TunnelMode.ON),
+                IpLiteral.parse(OWN).orElseThrow());
+
+        for (boolean udp : List.of(false, true)) {
+            assertThat(addresses.offered(new TunnelTarget(0, SHOP, udp)).isEmpty())
+                    .isEqualTo(udp);
+            assertThat(addresses
+                            .offered(new TunnelTarget(0, vpn.applicationPort(), udp))
+                            .isEmpty())
+                    .isEqualTo(!udp);
+            assertThat(addresses
+                            .offered(new TunnelTarget(ApplicationAddresses.hostNumber(container), 53, udp))
+                            .isEmpty())
+                    .isEqualTo(!udp);
+        }
+    }
+
+    @Test
     void withATunnelAnApplicationMayListenOnLoopback() {
         assertThat(hosts(TunnelMode.OFF, null, OWN)).containsExactly(OWN);
         assertThat(hosts(TunnelMode.ON, null, OWN)).containsExactly("127.0.0.1", LOOPBACK6);
@@ -96,12 +121,13 @@ final class ApplicationAddressesTest {
         InetAddress own = IpLiteral.parse(OWN).orElseThrow();
         addresses.announced(new Announcement(2, null, List.of(web), false, TunnelMode.ON), own);
 
-        assertThat(addresses.offered(number, 80)).containsExactly(new InetSocketAddress("172.17.0.2", 80));
-        assertThat(addresses.offered(number, 22)).isEmpty();
-        assertThat(addresses.offered(0, 80)).isEmpty();
+        assertThat(addresses.offered(new TunnelTarget(number, 80)))
+                .containsExactly(new InetSocketAddress("172.17.0.2", 80));
+        assertThat(addresses.offered(new TunnelTarget(number, 22))).isEmpty();
+        assertThat(addresses.offered(new TunnelTarget(0, 80))).isEmpty();
 
         Application successor = web.at(80, NamedEndpoint.of("other", "172.17.0.2"));
         addresses.announced(new Announcement(3, null, List.of(successor), false, TunnelMode.ON), own);
-        assertThat(addresses.offered(number, 80)).isEmpty();
+        assertThat(addresses.offered(new TunnelTarget(number, 80))).isEmpty();
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.tunnel;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
@@ -133,6 +134,19 @@ final class TunnelledBackendsTest {
     }
 
     @Test
+    void aUdpPortThatIsItsOwnListenPortIsAProblemOnlyOnThisMachine() {
+        var vpn = new Announcement(1, null, List.of(TestCluster.udp("vpn", 8500).at(8500, null)), false, TunnelMode.ON);
+        tunnels.announced(join("pi"), vpn, BEHIND_NAT);
+        assertThat(problemsLater()).noneMatch(line -> line.contains("8500"));
+
+        Member local = new Member("local", "local", Role.BACKEND, new InetSocketAddress("127.0.0.1", 10_000));
+        members.add(local);
+        tunnels.viewChanged(new ClusterView(SELF, members, Set.of()));
+        tunnels.announced(local, vpn, new MemberFacts(SHOP, IpLiteral.parse("127.0.0.1")));
+        assertThat(problemsLater()).anyMatch(line -> line.contains("cannot both have port 8500/udp"));
+    }
+
+    @Test
     void aLastWordAfterLeavingIsPassedOnAndIsNoProblem() {
         tunnels.announced(backend("gone"), shop(TunnelMode.ON), BEHIND_NAT);
 
@@ -184,6 +198,28 @@ final class TunnelledBackendsTest {
         TunnelledBackend pi = backend(new Announcement(1, own, List.of(http("shop", "shop.test")), false, mode), seen);
 
         assertThat(pi.directAddress()).isEqualTo(IpLiteral.parse(own).filter(address -> tried));
+    }
+
+    @Test
+    void udpStaysInTheTunnelWhileTcpAtTheSamePortGoesDirect() {
+        Application vpn = TestCluster.udp("vpn", 8500);
+        Application shop = http("shop", "shop.test");
+        TunnelledBackend pi = backend(new Announcement(1, HOME, List.of(shop, vpn), false, TunnelMode.AUTO), HOME);
+        assertThat(vpn.applicationPort()).isEqualTo(shop.applicationPort());
+        pi.address = Optional.of(TunnelAddress.of(1));
+
+        pi.path.due(ways -> false, 0).forEach(ways -> pi.path.answered(ways, PathChoice.Answer.DIRECTLY));
+        List<Application> passed = new ArrayList<>();
+        pi.announceTo(new MembershipEvents() {
+            @Override
+            public void announced(Member member, Announcement announcement, MemberFacts facts) {
+                passed.addAll(announcement.applications());
+            }
+        });
+
+        assertThat(passed)
+                .extracting(Application::host)
+                .containsExactly(null, TunnelAddress.of(1).getHostAddress());
     }
 
     /** The facts may be those of another load balancer, which is in the backend's network. */

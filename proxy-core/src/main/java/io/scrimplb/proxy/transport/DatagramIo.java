@@ -1,0 +1,134 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
+import io.netty.channel.FixedRecvByteBufAllocator;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.epoll.EpollDatagramChannelConfig;
+import io.netty.channel.nio.AbstractNioChannel;
+import io.netty.channel.socket.DatagramChannel;
+import io.netty.channel.unix.Socket;
+import io.netty.channel.unix.UnixChannel;
+import io.netty.util.UncheckedBooleanSupplier;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.StandardSocketOptions;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and sends the datagrams of one event loop, without a buffer for each. What was read is valid only until its handler returns. Runs on
+ * the loop's thread.
+ */
+public final class DatagramIo {
+    /** Room for the largest datagram. With io_uring, each socket holds so much while it waits. */
+    public static final int MAX_BYTES = 65_536;
+
+    /** Datagrams that epoll reads with one system call. If it gets fewer, no further call has to find out that the socket is empty. */
+    private static final int BATCH = 4;
+
+    /** Datagrams of one socket before the others have their turn. */
+    private static final int MAX_PER_TURN = 32;
+
+    private final RecvByteBufAllocator reads;
+    private final ByteBuf memory;
+
+    /** @param readsAtOnce see {@link SocketApi#readsAtOnce} */
+    DatagramIo(boolean readsAtOnce) {
+        memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(readsAtOnce ? BATCH * MAX_BYTES : 0);
+        reads = readsAtOnce
+                ? new SharedReads(Unpooled.unreleasableBuffer(memory))
+                : new FixedRecvByteBufAllocator(MAX_BYTES);
+    }
+
+    /** Sets how a socket is read. To be called before its first read. */
+    public void prepare(DatagramChannel socket) {
+        socket.config().setRecvByteBufAllocator(reads).setAllocator(TightAllocator.INSTANCE);
+
+        if (socket.config() instanceof EpollDatagramChannelConfig epoll) {
+            epoll.setMaxDatagramPayloadSize(MAX_BYTES);
+        }
+    }
+
+    /**
+     * Sends a datagram now or never. It still belongs to the caller.
+     *
+     * @param datagram in one piece of direct memory
+     * @param to null for a connected socket
+     * @return false if the socket takes no more at the moment
+     * @throws IOException as the kernel reports it
+     */
+    public static boolean send(Channel socket, ByteBuf datagram, @Nullable InetSocketAddress to) throws IOException {
+        if (!socket.isOpen()) {
+            return false;
+        }
+        int length = datagram.readableBytes();
+        ByteBuffer bytes = datagram.internalNioBuffer(datagram.readerIndex(), length);
+        if (socket instanceof UnixChannel unix) {
+            Socket direct = (Socket) unix.fd();
+            return length
+                    == (to == null
+                            ? direct.send(bytes, bytes.position(), bytes.limit())
+                            : direct.sendTo(bytes, bytes.position(), bytes.limit(), to.getAddress(), to.getPort()));
+        }
+        var jdk = (java.nio.channels.DatagramChannel) ((AbstractNioChannel.NioUnsafe) socket.unsafe()).ch();
+        if (to == null && length == 0) {
+            sendEmpty(jdk);
+            return true;
+        }
+        return length == (to == null ? jdk.write(bytes) : jdk.send(bytes, to));
+    }
+
+    /** The JDK sends no empty datagram by a connected socket. So another socket shares its address for a moment; answers go to the first. */
+    private static void sendEmpty(java.nio.channels.DatagramChannel connected) throws IOException {
+        connected.setOption(StandardSocketOptions.SO_REUSEADDR, true);
+        try (var other = java.nio.channels.DatagramChannel.open()) {
+            other.setOption(StandardSocketOptions.SO_REUSEADDR, true)
+                    .bind(connected.getLocalAddress())
+                    .configureBlocking(false);
+            other.send(ByteBuffer.allocate(0), connected.getRemoteAddress());
+        } finally {
+            connected.setOption(StandardSocketOptions.SO_REUSEADDR, false);
+        }
+    }
+
+    /** To be called after the loop has ended. */
+    void close() {
+        memory.release();
+    }
+
+    private static final class SharedReads extends DefaultMaxMessagesRecvByteBufAllocator {
+        private final ByteBuf buffer;
+
+        SharedReads(ByteBuf buffer) {
+            super(MAX_PER_TURN);
+            this.buffer = buffer;
+        }
+
+        @Override
+        @SuppressWarnings("deprecation") // The only way to say what a channel reads into.
+        public Handle newHandle() {
+            return new MaxMessageHandle() {
+                @Override
+                public ByteBuf allocate(ByteBufAllocator allocator) {
+                    return buffer.clear();
+                }
+
+                @Override
+                public int guess() {
+                    return buffer.capacity();
+                }
+
+                /** Only after a full batch. So never with NIO, which would read again before the handlers have seen a datagram. */
+                @Override
+                public boolean continueReading(UncheckedBooleanSupplier maybeMore) {
+                    return lastBytesRead() == buffer.capacity() && super.continueReading(maybeMore);
+                }
+            };
+        }
+    }
+}
