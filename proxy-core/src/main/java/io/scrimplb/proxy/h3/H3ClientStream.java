@@ -3,10 +3,8 @@ package io.scrimplb.proxy.h3;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
-import io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.socket.ChannelInputShutdownReadComplete;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http3.Http3DataFrame;
@@ -38,7 +36,6 @@ import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.http.ResponseHead;
-import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -51,14 +48,12 @@ import org.jspecify.annotations.Nullable;
 
 /** One stream of a client's connection: a request and its response. The last handler of that stream; runs on its event loop. */
 final class H3ClientStream extends ChannelInboundHandlerAdapter implements ClientStream {
-    /** A read mostly gets one packet. Netty's codec keeps the buffer of an incomplete frame, so the loop's shared one would be too large. */
-    static final RecvByteBufAllocator READS = new AdaptiveRecvByteBufAllocator(512, 1024, 16 * 1024);
-
     private static final String PROTOCOL = "HTTP/3.0";
 
     private final H3ClientConnection connection;
     private final H2Resources resources;
     private final QuicStreamChannel stream;
+    private final H3StreamInput input;
     private final H3StreamOutput output;
     private final BodyDiscarder unwanted = new BodyDiscarder();
     private final long begunNanos;
@@ -68,28 +63,19 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
 
     private @Nullable Exchange exchange;
 
-    /** Data that the endpoint does not take yet. The stream is not read meanwhile, so it is one read at most. */
-    private ByteBuf held = Unpooled.EMPTY_BUFFER;
-
-    private byte[] trailers = TrailerFields.NONE;
     private boolean headCame;
     private boolean likelyBodiless;
     private boolean grpc;
-    private boolean inputEnded;
+
     private boolean responded;
-    private boolean flushPlanned;
+
     private boolean closed;
-    private long bytesIn;
-
-    /** Bytes of the buffers that Netty's codec may keep for an incomplete frame. */
-    private int undecodedBytes;
-
-    private int lastReadBytes;
 
     H3ClientStream(H3ClientConnection connection, QuicStreamChannel stream) {
         this.connection = connection;
         this.resources = connection.resources();
         this.stream = stream;
+        this.input = new H3StreamInput(resources.loop(), stream);
         this.output = new H3StreamOutput(connection, this, stream);
         this.begunNanos = now();
     }
@@ -106,27 +92,26 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
 
     /** Bytes have arrived, and are about to be decoded. */
     void arrived(ByteBuf bytes) {
-        bytesIn += bytes.readableBytes();
-        lastReadBytes = bytes.capacity();
-        undecodedBytes = (int) Math.min(Integer.MAX_VALUE, (long) undecodedBytes + lastReadBytes);
+        input.arrived(bytes);
         connection.received(bytes.readableBytes());
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object frame) {
-        undecodedBytes = lastReadBytes;
+        input.decoded();
         try {
             if (closed) {
                 return;
             }
             if (frame instanceof Http3DataFrame data) {
-                data(data.content());
+                begin();
+                unwanted.add(exchange == null ? data.content().readableBytes() : 0, now());
+                input.data(data.content());
             } else if (frame instanceof Http3HeadersFrame fields && !headCame) {
                 request(section(fields));
             } else if (frame instanceof Http3HeadersFrame fields) {
                 begin();
-                trailers = section(fields).trailerLines();
-                resources.loop().memory().charge(trailers.length);
+                input.trailers(section(fields).trailerLines());
             }
         } catch (MalformedBodyException e) {
             malformed(String.valueOf(e.getMessage()));
@@ -184,29 +169,11 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         }
         head.http2 = true;
         head.http3 = true;
-        head.endsStream = inputEnded;
+        head.endsStream = input.hasEnded();
         Exchange begun = resources.exchanges().takeExchange();
         exchange = begun;
+        input.forwardTo(begun);
         begun.begin(this, head, Unpooled.EMPTY_BUFFER, begunNanos);
-    }
-
-    private void data(ByteBuf data) {
-        begin();
-        Exchange current = exchange;
-        if (current == null) {
-            unwanted.add(data.readableBytes(), now());
-            return;
-        }
-        if (!held.isReadable() && !current.endpointIsFull()) {
-            current.forwardBody(data);
-        }
-        if (data.isReadable() && exchange == current) {
-            if (held.capacity() == 0) {
-                held = alloc().directBuffer(data.readableBytes());
-            }
-            held.writeBytes(data);
-            stream.config().setAutoRead(false);
-        }
     }
 
     @Override
@@ -215,20 +182,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         if (!likelyBodiless && !stream.isInputShutdown()) {
             begin();
         }
-        if (exchange != null && !flushPlanned) {
-            // Each packet is a read of its own. One write to the endpoint takes all of this turn.
-            flushPlanned = true;
-            ctx.executor().execute(() -> {
-                flushPlanned = false;
-                flushEndpoint();
-            });
-        }
-    }
-
-    private void flushEndpoint() {
-        if (exchange != null) {
-            exchange.flushEndpoint();
-        }
+        input.flushSoon();
     }
 
     /** Netty's codec passes this event on only if the body has its announced length. */
@@ -237,52 +191,20 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
         if (event != ChannelInputShutdownReadComplete.INSTANCE || closed) {
             return;
         }
-        inputEnded = true;
-        undecodedBytes = 0;
+        input.end();
         if (!headCame) {
             close(Http3ErrorCode.H3_REQUEST_INCOMPLETE);
             return;
         }
         begin();
-        advance();
-        flushEndpoint();
+        input.advance();
+        input.flush();
         closeIfDone();
     }
 
     @Override
     public void advance() {
-        Exchange current = exchange;
-        while (current != null && exchange == current && held.isReadable() && !current.endpointIsFull()) {
-            // The exchange may end meanwhile, which drops the data.
-            ByteBuf waiting = held.retain();
-            int before = waiting.readableBytes();
-            try {
-                current.forwardBody(waiting);
-                if (waiting.readableBytes() == before) {
-                    return;
-                }
-            } finally {
-                waiting.release();
-            }
-        }
-        if (current != null && exchange == current && !held.isReadable()) {
-            readOn();
-            if (inputEnded) {
-                current.endBody(trailers);
-            }
-        }
-    }
-
-    /** Drops the held data. Reads in a later task, since a read would call the exchange that is calling. */
-    private void readOn() {
-        held.release();
-        held = Unpooled.EMPTY_BUFFER;
-        if (!closed && !stream.config().isAutoRead()) {
-            stream.eventLoop().execute(() -> {
-                resources.loop().tick();
-                stream.config().setAutoRead(!held.isReadable());
-            });
-        }
+        input.advance();
     }
 
     @Override
@@ -396,7 +318,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     public void forget(Exchange ended) {
         if (exchange == ended) {
             exchange = null;
-            readOn();
+            input.forwardTo(null);
         }
     }
 
@@ -408,7 +330,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     }
 
     private void closeIfDone() {
-        if (output.isSent() && (inputEnded || unwanted.over(now()))) {
+        if (output.isSent() && (input.hasEnded() || unwanted.over(now()))) {
             close(Http3ErrorCode.H3_NO_ERROR);
         }
     }
@@ -451,7 +373,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
             connection.abandoned();
         }
         output.close(code);
-        readOn();
+        input.forwardTo(null);
         if (exchange != null) {
             exchange.clientGone();
         }
@@ -487,16 +409,13 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
 
     long heapBytes() {
         return Footprint.QUIC_STREAM
-                + trailers.length
+                + input.heapBytes()
                 + (waitingHead == null ? 0 : waitingHead.length)
                 + (exchange == null ? 0 : exchange.heapBytes());
     }
 
     long heldBytes() {
-        return (long) undecodedBytes
-                + held.capacity()
-                + output.heldBytes()
-                + (exchange == null ? 0 : exchange.heldBytes());
+        return input.heldBytes() + output.heldBytes() + (exchange == null ? 0 : exchange.heldBytes());
     }
 
     // ---- What it is
@@ -523,7 +442,7 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
 
     @Override
     public long bytesIn() {
-        return bytesIn;
+        return input.bytesIn();
     }
 
     @Override

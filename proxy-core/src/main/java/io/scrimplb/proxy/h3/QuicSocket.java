@@ -276,7 +276,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
                 .option(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
                 .option(QuicChannelOption.SEGMENTED_DATAGRAM_PACKET_ALLOCATOR, output)
                 .streamOption(ChannelOption.ALLOCATOR, TightAllocator.INSTANCE)
-                .streamOption(ChannelOption.RECVBUF_ALLOCATOR, H3ClientStream.READS)
+                .streamOption(ChannelOption.RECVBUF_ALLOCATOR, H3StreamInput.READS)
                 .streamHandler(H3ClientConnection.LAST)
                 .handler(new ChannelInitializer<QuicChannel>() {
                     @Override

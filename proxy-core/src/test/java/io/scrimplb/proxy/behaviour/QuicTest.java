@@ -9,6 +9,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.handler.codec.http3.Http3ErrorCode;
 import io.netty.handler.codec.quic.DefaultQuicStreamFrame;
 import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamResetException;
 import io.netty.handler.codec.quic.QuicStreamType;
 import io.scrimplb.proxy.ProxyOptions.Transport;
@@ -257,19 +258,37 @@ final class QuicTest {
     }
 
     @Test
-    void aClientThatCancelsEveryRequestAtOnceLosesItsConnection() throws Exception {
+    void cancelledRequestsDoNotPileUpAtTheApplication() throws Exception {
         proxy.start(spec());
         QuicPeer client = client();
 
-        assertThatThrownBy(() -> {
-                    for (int i = 0; i < 20_000; i++) {
-                        client.awaitCredit().get(HOST, "/wait").cancel();
-                        assertThat(proxy.server().activeExchanges()).isLessThanOrEqualTo(H2Limits.MAX_STREAMS + 2);
-                    }
-                })
-                .isInstanceOf(ExecutionException.class);
+        for (int i = 0; i < 2 * H2Limits.MAX_STREAMS; i++) {
+            client.awaitCredit().get(HOST, "/wait").cancel();
+        }
 
+        assertThat(client.awaitCredit().get(HOST, "/").status()).isEqualTo(200);
         awaitActive(0);
+    }
+
+    @Test
+    void aClientThatResetsEveryStreamAtOnceLosesItsConnection() throws Exception {
+        proxy.start(spec());
+        QuicChannel connection = client().connection();
+        Runnable round = () -> {
+            for (long i = connection.peerAllowedStreams(QuicStreamType.BIDIRECTIONAL); i > 0; i--) {
+                QuicStreamChannel stream = connection
+                        .createStream(QuicStreamType.BIDIRECTIONAL, null)
+                        .getNow();
+                if (stream != null) {
+                    stream.shutdown(Http3ErrorCode.H3_REQUEST_CANCELLED.code());
+                }
+            }
+        };
+
+        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).until(() -> {
+            connection.eventLoop().submit(round).await();
+            return !connection.isActive();
+        });
     }
 
     @Test
