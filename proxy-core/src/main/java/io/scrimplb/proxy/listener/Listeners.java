@@ -302,7 +302,7 @@ public final class Listeners {
     /** Where a tunnel from a parent leads for a port. Only listeners for parents can be reached. Any thread. */
     public Destination fromParent(TunnelTarget target) {
         Bound open = forParents.get(target.port());
-        if (open == null || target.udp() != open.spec instanceof UdpListenerSpec) {
+        if (open == null || target.udp() != (open.spec instanceof UdpListenerSpec)) {
             return Destination.NONE;
         }
         if (open.sockets instanceof DatagramSockets udp && udp.service() instanceof UdpPort port) {

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The datagrams of a flow that wait for its endpoint. Not thread-safe. */
 final class Backlog {
-    static final int MAX_DATAGRAMS = 64;
+    /** Some seconds of a call. */
+    static final int MAX_DATAGRAMS = 256;
 
     /** One datagram of this size belongs to the {@link Footprint#FLOW}, so that a flood cannot take its room. */
     static final int FREE_BYTES = 1_500;
