@@ -200,6 +200,7 @@ final class FlowRoute implements DatagramLink.Events {
     @Override
     public void received(ByteBuf datagram) {
         wantedNanos = loop.tick();
+        spare = null;
         if (!settled) {
             settle();
         }
@@ -209,7 +210,6 @@ final class FlowRoute implements DatagramLink.Events {
     /** Silence is as good as an answer, since some applications never answer. */
     private void settle() {
         settled = true;
-        spare = null;
         attempt.openEnded(true);
         if (endpoint != null) {
             endpoint.state().connected(loop.now());

@@ -24,6 +24,7 @@ import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -49,7 +50,7 @@ class UdpWaysTest {
     }
 
     private static InetSocketAddress serve(ProxyEngine engine, SpecBuilder spec) {
-        assertThat(engine.apply(spec.build())).isEmpty();
+        assertThat(engine.apply(spec.connect(Duration.ofMinutes(1)).build())).isEmpty();
         return Objects.requireNonNull(engine.boundListeners().get("udp"));
     }
 
@@ -69,8 +70,10 @@ class UdpWaysTest {
         tunnel.cut();
         UdpTest.until("there is a new one", () -> tunnel.made() > 3);
 
-        application.push("while the client is quiet", "before");
-        assertThat(client.receive()).isEqualTo("while the client is quiet");
+        UdpTest.until("the application reaches its quiet client", () -> {
+            application.push("pushed", "before");
+            return client.receivesSoon("pushed");
+        });
         client.insist("after");
         assertThat(application.senderOf("after")).isEqualTo(application.senderOf("before"));
     }
@@ -125,6 +128,9 @@ class UdpWaysTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aChildJudgesTheClientOfItsParentAndRefusesStrangers(boolean tunnelled) throws Exception {
+        // A tunnel names a port for parents by the number in its spec.
+        UdpEndpoint free = new UdpEndpoint();
+        free.close();
         ProxyEngine child = engine();
         InetSocketAddress below = serve(
                 child,
@@ -176,6 +182,22 @@ class UdpWaysTest {
         assertThat(child.fromParent(new TunnelTarget(0, below.getPort())))
                 .as("by TCP")
                 .isEqualTo(Destination.NONE);
+    }
+
+    @Test
+    void aFlowLeavesADisconnectedEndpointThatStillAnswers() throws Exception {
+        ProxyEngine engine = engine();
+        UdpEndpoint other = proxy.with(new UdpEndpoint());
+        UdpClient client = proxy.with(new UdpClient(serve(engine, SpecBuilder.udpTo(application.address()))));
+        client.ask("before");
+
+        serve(engine, SpecBuilder.udpTo(other.address()));
+        engine.disconnect(Set.of(application.address()));
+
+        UdpTest.until("the other one has the flow", () -> {
+            client.insist("after");
+            return other.got("after");
+        });
     }
 
     @Test

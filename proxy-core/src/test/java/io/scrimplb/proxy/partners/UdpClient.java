@@ -63,16 +63,23 @@ public final class UdpClient implements AutoCloseable {
     public void insist(String text) throws IOException {
         for (int i = 0; i < PATIENCE_MILLIS / REPEAT_MILLIS; i++) {
             send(text);
-            try {
-                while (!receive(REPEAT_MILLIS).equals(text)) {
-                    // An answer to an earlier text.
-                }
+            if (receivesSoon(text)) {
                 return;
-            } catch (SocketTimeoutException e) {
-                // Once more.
             }
         }
         throw new AssertionError("no answer to " + text);
+    }
+
+    /** Whether a text comes in a moment. Skips others. */
+    public boolean receivesSoon(String text) throws IOException {
+        try {
+            while (!receive(REPEAT_MILLIS).equals(text)) {
+                // An answer to an earlier text.
+            }
+            return true;
+        } catch (SocketTimeoutException e) {
+            return false;
+        }
     }
 
     @Override
