@@ -62,6 +62,7 @@ public final class Dialer {
     }
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+    private static final long VERDICT_NANOS = TimeUnit.SECONDS.toNanos(10);
     private static final long MAX_TIMEOUT_MILLIS = 600_000;
     private static final Logger log = LoggerFactory.getLogger(Dialer.class);
 
@@ -73,6 +74,11 @@ public final class Dialer {
 
     /** The open links that have a socket on this host, by its address. */
     private final Map<InetSocketAddress, DatagramLink> flows = new ConcurrentHashMap<>();
+
+    /** Whether flows to an endpoint are refused, and since when these are kept. */
+    private final Map<InetSocketAddress, Boolean> verdicts = new ConcurrentHashMap<>();
+
+    private volatile long verdictsNanos = System.nanoTime();
 
     private record Ends(@Nullable SocketAddress from, InetSocketAddress to) {}
 
@@ -144,7 +150,7 @@ public final class Dialer {
      */
     public void link(Loop loop, Dial dial, long flow, DatagramLink link) {
         InetSocketAddress endpoint = dial.endpoint();
-        if (refuses(endpoint)) {
+        if (refusesFlows(endpoint, loop.now())) {
             link.fail(new ConnectException(ConnectFailures.ADMIN_ADDRESS));
             return;
         }
@@ -180,12 +186,26 @@ public final class Dialer {
     public void adopt(Loop loop, int descriptor, InetSocketAddress endpoint, DatagramLink link) {
         DatagramChannel socket = new EpollDatagramChannel(descriptor);
         register(loop, socket, link, () -> {
-            if (endpoint.equals(socket.remoteAddress()) && !refuses(endpoint)) {
+            if (endpoint.equals(socket.remoteAddress()) && !refusesFlows(endpoint, loop.now())) {
                 link.opened();
             } else {
                 link.fail(new IOException("the socket that was passed on is not usable"));
             }
         });
+    }
+
+    /** The test may read a table of all UDP sockets, which is too slow for each flow. No datagram can harm an admin address meanwhile. */
+    private boolean refusesFlows(InetSocketAddress endpoint, long nowNanos) {
+        if (nowNanos - verdictsNanos >= VERDICT_NANOS) {
+            verdictsNanos = nowNanos;
+            verdicts.clear();
+        }
+        Boolean verdict = verdicts.get(endpoint);
+        if (verdict == null) {
+            verdict = refuses(endpoint);
+            verdicts.put(endpoint, verdict);
+        }
+        return verdict;
     }
 
     private void register(Loop loop, Channel channel, DatagramLink link, Runnable next) {

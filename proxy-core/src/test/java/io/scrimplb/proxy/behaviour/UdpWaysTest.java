@@ -137,13 +137,7 @@ class UdpWaysTest {
                 SpecBuilder.bare()
                         .upstream("app", application.address())
                         .filters(new AllowSpec(List.of("127.0.0.2")))
-                        .listener(new UdpListenerSpec(
-                                "udp",
-                                new InetSocketAddress(
-                                        application.address().getAddress(),
-                                        application.address().getPort() ^ 1),
-                                "app",
-                                Optional.of(""))));
+                        .listener(new UdpListenerSpec("udp", free.address(), "app", Optional.of(""))));
         proxy.with(new UdpClient("127.0.0.2", below)).send("stranger");
         UdpTest.until("the stranger is refused", () -> counters(child).dropped(DropReason.REFUSED) == 1);
         ProxyEngine parent = engine();
