@@ -35,19 +35,23 @@ public final class DatagramIo {
     private static final int MAX_PER_TURN = 32;
 
     private final RecvByteBufAllocator reads;
+    private final RecvByteBufAllocator nioReads;
     private final ByteBuf memory;
 
     /** @param readsAtOnce see {@link SocketApi#readsAtOnce} */
     DatagramIo(boolean readsAtOnce) {
         memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(readsAtOnce ? BATCH * MAX_BYTES : 0);
         reads = readsAtOnce
-                ? new SharedReads(Unpooled.unreleasableBuffer(memory))
+                ? new SharedReads(Unpooled.unreleasableBuffer(memory), false)
                 : new FixedRecvByteBufAllocator(MAX_BYTES);
+        nioReads = new SharedReads(Unpooled.unreleasableBuffer(memory), true);
     }
 
     /** Sets how a socket is read. To be called before its first read. */
     public void prepare(DatagramChannel socket) {
-        socket.config().setRecvByteBufAllocator(reads).setAllocator(TightAllocator.INSTANCE);
+        socket.config()
+                .setRecvByteBufAllocator(socket instanceof UnixChannel ? reads : nioReads)
+                .setAllocator(TightAllocator.INSTANCE);
 
         if (socket.config() instanceof EpollDatagramChannelConfig epoll) {
             epoll.setMaxDatagramPayloadSize(MAX_BYTES);
@@ -103,9 +107,12 @@ public final class DatagramIo {
 
     private static final class SharedReads extends DefaultMaxMessagesRecvByteBufAllocator {
         private final ByteBuf buffer;
+        private final boolean singly;
 
-        SharedReads(ByteBuf buffer) {
+        /** @param singly for NIO, which reads one datagram after the other before the handlers see the first */
+        SharedReads(ByteBuf buffer, boolean singly) {
             super(MAX_PER_TURN);
+            this.singly = singly;
             this.buffer = buffer;
         }
 
@@ -115,7 +122,7 @@ public final class DatagramIo {
             return new MaxMessageHandle() {
                 @Override
                 public ByteBuf allocate(ByteBufAllocator allocator) {
-                    return buffer.clear();
+                    return singly ? buffer.slice(totalBytesRead(), MAX_BYTES).clear() : buffer.clear();
                 }
 
                 @Override
@@ -123,10 +130,12 @@ public final class DatagramIo {
                     return buffer.capacity();
                 }
 
-                /** Only after a full batch. So never with NIO, which would read again before the handlers have seen a datagram. */
                 @Override
                 public boolean continueReading(UncheckedBooleanSupplier maybeMore) {
-                    return lastBytesRead() == buffer.capacity() && super.continueReading(maybeMore);
+                    boolean worthIt = singly
+                            ? totalBytesRead() + MAX_BYTES <= buffer.capacity()
+                            : lastBytesRead() == buffer.capacity();
+                    return worthIt && super.continueReading(maybeMore);
                 }
             };
         }
