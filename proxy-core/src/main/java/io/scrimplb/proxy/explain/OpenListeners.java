@@ -6,6 +6,7 @@ import io.scrimplb.proxy.routing.CompiledListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.Snapshot;
+import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -13,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** The listeners that clients can connect to, and what they serve. */
@@ -23,14 +25,15 @@ final class OpenListeners {
     /** @param address where it is bound */
     record Open(ListenerHandle handle, InetSocketAddress address, String protocol) {}
 
-    OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound) {
+    OpenListeners(Snapshot snapshot, Map<String, InetSocketAddress> bound, Set<String> udp) {
         this.snapshot = snapshot;
         List<Open> found = new ArrayList<>();
         for (ListenerHandle handle : snapshot.listeners()) {
             InetSocketAddress address = bound.get(handle.name());
             if (address != null && !handle.retired()) {
                 CompiledListener http = snapshot.http(handle);
-                found.add(new Open(handle, address, http == null ? "tcp" : http.tls() ? "https" : "http"));
+                String raw = udp.contains(handle.name()) ? "udp" : "tcp";
+                found.add(new Open(handle, address, http == null ? raw : http.tls() ? "https" : "http"));
             }
         }
         found.sort(Comparator.comparing(one -> one.handle().name()));
@@ -46,6 +49,7 @@ final class OpenListeners {
         Open found = null;
         for (Open one : open) {
             if (one.address().getPort() == request.port()
+                    && one.protocol().equals("udp") == request.isUdp()
                     && (found == null || isAt(one.address().getAddress(), request.host()))) {
                 found = one;
             }
@@ -61,9 +65,16 @@ final class OpenListeners {
     List<String> elsewhere(HypotheticalRequest request) {
         List<String> advice = new ArrayList<>();
         for (Open one : open) {
-            if (!one.handle().forParents()
-                    && !one.protocol().equals("tcp")
-                    && !request.scheme().equals("tcp")) {
+            if (one.handle().forParents()) {
+                continue;
+            }
+            Upstream session = snapshot.session(one.handle());
+            if (session != null
+                    && one.address().getPort() == request.port()
+                    && !one.protocol().equals(request.scheme())) {
+                advice.add("Use " + request.at(one.protocol(), request.port()).url() + ", where " + session.name()
+                        + " is served.");
+            } else if (one.protocol().startsWith("http") && request.scheme().startsWith("http")) {
                 HypotheticalRequest there =
                         request.at(one.protocol(), one.address().getPort());
                 Route route = there.equals(request) ? null : route(there, one);

@@ -155,6 +155,19 @@ final class RegistryUdpTest {
         assertThat(cluster.endpoints("admin")).hasSize(1);
         assertThat(cluster.endpoints("http")).hasSize(1);
         assertThat(cluster.endpoints("loop")).isEmpty();
+        assertThat(adding("a", udp("same", 8600).at(8600, null)).notes())
+                .singleElement()
+                .asString()
+                .contains("cannot both have port 8600/udp");
+    }
+
+    @Test
+    void aNameServerThatIsOpenToAllIsAProblem() {
+        cluster.backend("a", udp("dns", 8053).at(53, null), udp("vpn", 8500));
+        assertThat(problems()).singleElement().asString().startsWith("application dns: port 8053/udp is open to all");
+
+        cluster.decide("applications", "dns", "{'filters': [{'allow': 'private'}]}");
+        assertThat(problems()).isEmpty();
     }
 
     @Test
