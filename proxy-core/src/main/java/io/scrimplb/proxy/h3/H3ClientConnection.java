@@ -74,6 +74,9 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     /** A request may be silent for longer than a client or a NAT waits. Browsers give up after 30 s. */
     private static final long KEEP_ALIVE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** How long a connection may be idle while new ones find no room. */
+    private static final long CROWDED_IDLE_NANOS = TimeUnit.SECONDS.toNanos(3);
+
     /** A type that clients ignore (RFC 9114, 7.2.8). Netty offers no PING. */
     private static final long RESERVED_FRAME = 0x40;
 
@@ -296,7 +299,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         drain();
         // Data of an upload that was broken off is gone, but would count for as long as the connection lasts.
         if (streams.isEmpty()
-                && (nowNanos - idleSinceNanos > deadlines.clientIdle()
+                && (nowNanos - idleSinceNanos > (QuicSocket.hasRoom(loop) ? deadlines.clientIdle() : CROWDED_IDLE_NANOS)
                         || progress.unreadBytes() > H2Limits.CONNECTION_WINDOW_BYTES)) {
             goAway();
         }

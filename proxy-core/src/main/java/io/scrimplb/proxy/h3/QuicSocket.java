@@ -52,7 +52,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private static final int SENT_DATAGRAM_BYTES = 1_232;
 
     /** A client is given up after this silence, also during a request. It may ask for less. */
-    private static final long SILENCE_SECONDS = 90;
+    private static final long SILENCE_SECONDS = 60;
 
     private static final int UNIDIRECTIONAL_STREAMS = 8;
     private static final int UNIDIRECTIONAL_WINDOW_BYTES = 8 * 1024;
@@ -234,10 +234,10 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             return DropReason.REFUSED;
         }
         // With an ID of this socket it goes on with a handshake, or brings its token. H3ClientConnection checks again.
-        return own || (!port.drains() && hasRoom() && port.tls().first() != null) ? null : DropReason.LIMIT;
+        return own || (!port.drains() && hasRoom(loop) && port.tls().first() != null) ? null : DropReason.LIMIT;
     }
 
-    private boolean hasRoom() {
+    static boolean hasRoom(Loop loop) {
         return loop.memory().budget().utilization() < MAX_UTILIZATION;
     }
 
@@ -298,7 +298,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             proved = () -> unproved.remove(id);
         }
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
-        if (hasRoom() && port.admission().enter(connection, loop) && port.retain()) {
+        if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
             connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, proved));
         } else {
             proved.run();
