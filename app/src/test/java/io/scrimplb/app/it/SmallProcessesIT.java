@@ -11,6 +11,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -27,6 +29,8 @@ class SmallProcessesIT {
 
     /** The JVM does not archive some classes of picocli, which are compiled for Java 5. */
     private static final int MOST_FROM_THE_JAR = 100;
+
+    private static final long MOST_JAR_BYTES = 30_000_000;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -82,6 +86,16 @@ class SmallProcessesIT {
                     .as("classes from the jar")
                     .hasSizeLessThan(MOST_FROM_THE_JAR)
                     .noneMatch(line -> line.startsWith("io.scrimplb."));
+        }
+    }
+
+    @Test
+    void theJarStaysSmallAndHasQuicOnlyForLinux() throws IOException {
+        assertThat(Files.size(Rig.jar())).isLessThan(MOST_JAR_BYTES);
+        try (ZipFile jar = new ZipFile(Rig.jar().toFile())) {
+            assertThat(jar.stream().map(ZipEntry::getName).filter(name -> name.matches("META-INF/native/.*quiche.*")))
+                    .hasSize(2)
+                    .allMatch(name -> name.endsWith(".so"));
         }
     }
 

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.QuicPeer;
 import io.scrimplb.proxy.partners.RawClient;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
@@ -152,6 +153,8 @@ class Http3SuitesTest {
     @Nested
     class Timeouts extends TimeoutTest {
         {
+            // It also limits the handshake, which a busy machine does not finish in half a second.
+            forHead = Duration.ofSeconds(30);
             proxy.overHttp3();
         }
 

@@ -8,6 +8,8 @@ import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.h3.Http3Port;
+import io.scrimplb.proxy.listener.Listeners;
 import io.scrimplb.proxy.partners.Gateway;
 import io.scrimplb.proxy.partners.H2EndpointGateway;
 import io.scrimplb.proxy.partners.H2Gateway;
@@ -38,6 +40,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -51,6 +54,8 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     private static final Duration SETTLE = Duration.ofSeconds(10);
     /** Short, because every test ends with this wait. */
     private static final Duration POLL = Duration.ofMillis(5);
+
+    private static final int TRIES_FOR_UDP = 20;
 
     private static final CertificateSpec OVER_TLS = TestAuthority.SHARED.ec("localhost", "127.0.0.1");
 
@@ -126,6 +131,10 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     /** Starts a proxy and returns the problems of its spec. */
     List<SpecProblem> startWith(ProxySpec spec) {
+        return startWith(spec, TRIES_FOR_UDP);
+    }
+
+    private List<SpecProblem> startWith(ProxySpec spec, int tries) {
         ProxyOptions options = ProxyOptions.defaults()
                 .withTransport(transport)
                 .withEventLoops(eventLoops)
@@ -134,10 +143,10 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
                 .withDrainPatience(drainPatience);
         server = ProxyEngine.create(logging ? options.withAccessLog(accessLog) : options);
         List<SpecProblem> problems = apply(spec);
-        if (http3 && problems.stream().anyMatch(SpecProblem::bindFailure)) {
+        if (tries > 1 && problems.stream().anyMatch(problem -> problem.name().endsWith(Listeners.HTTP3))) {
             // The number of a free TCP port may be taken for UDP.
             server().close();
-            return startWith(spec);
+            return startWith(spec, tries - 1);
         }
         return problems;
     }
@@ -176,6 +185,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     @Override
     public void beforeEach(ExtensionContext context) {
+
         byTls = http3 || AnnotationSupport.isAnnotated(context.getRequiredTestClass(), ByTls.class);
     }
 
@@ -221,6 +231,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
 
     /** Lets all clients that connect to {@link #entry} use HTTP/3. Those that connect to {@link #web} use TLS. */
     void overHttp3() {
+        Assumptions.assumeTrue(Http3Port.missing() == null, Http3Port.missing());
         http3 = true;
         gateway = new H3Gateway(() -> Optional.ofNullable(server)
                 .map(running -> running.boundListeners().get(SpecBuilder.WEB + "/http3")));

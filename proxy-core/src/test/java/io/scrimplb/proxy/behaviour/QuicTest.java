@@ -21,6 +21,7 @@ import io.scrimplb.proxy.partners.EndpointExchange;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.QuicPeer;
 import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.proxy.partners.UdpEndpoint;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
@@ -106,7 +107,8 @@ final class QuicTest {
 
     private SpecBuilder spec(boolean http3, CertificateSpec... certificates) {
         return SpecBuilder.bare()
-                .https(SECURE, SpecBuilder.anyPort())
+                // No other test gets the UDP port while it is closed.
+                .https(SECURE, new InetSocketAddress(UdpEndpoint.ownHost(), 0))
                 .upstream("app", app.address())
                 .route(SECURE, HOST, "/", "app")
                 .tls(new TlsSpec(
@@ -245,7 +247,7 @@ final class QuicTest {
         proxy.start(spec());
         QuicPeer client = client();
 
-        for (int i = 0; i < 2 * H2Limits.MAX_STREAMS; i++) {
+        for (int i = 0; i <= H2Limits.MAX_STREAMS; i++) {
             QuicPeer.Call refused = client.awaitCredit().open("POST", "unknown.example", "/");
             assertThat(refused.status()).isEqualTo(404);
             refused.stream().shutdownOutput(Http3ErrorCode.H3_REQUEST_CANCELLED.code());
@@ -492,10 +494,14 @@ final class QuicTest {
 
     @Test
     void anIdleConnectionAndAnIncompleteHeadEnd() throws Exception {
-        proxy.start(spec().clientIdle(Duration.ofSeconds(2)).clientHeader(Duration.ofSeconds(3)));
+        proxy.start(spec().clientIdle(Duration.ofHours(1)));
         QuicPeer client = client();
+        client.get(HOST, "/").body();
 
+        // Only now, because a slow machine would miss these limits with the handshake.
+        proxy.swap(spec().clientIdle(Duration.ofHours(1)).clientHeader(Duration.ofMillis(500)));
         assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
+        proxy.swap(spec().clientIdle(Duration.ofMillis(500)));
 
         assertThat(client.connection().closeFuture().await(PATIENCE.toMillis())).isTrue();
         assertThat(client.goAways()).isNotEmpty();

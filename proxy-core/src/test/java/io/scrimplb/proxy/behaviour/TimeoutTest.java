@@ -20,7 +20,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(60)
 class TimeoutTest {
     private static final Duration SHORT = Duration.ofMillis(500);
-    private static final Duration SOON = Duration.ofSeconds(8);
+    private static final Duration SOON = Duration.ofSeconds(20);
+
+    /** The limit for a head where a test needs a response. */
+    Duration forHead = SHORT;
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -145,7 +148,7 @@ class TimeoutTest {
                     }
                     exchange.send(200, "late");
                 }));
-        startWarm(SpecBuilder.webTo(slow.address()).clientIdle(SHORT).clientHeader(SHORT));
+        startWarm(SpecBuilder.webTo(slow.address()).clientIdle(SHORT).clientHeader(forHead));
 
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("late");
     }

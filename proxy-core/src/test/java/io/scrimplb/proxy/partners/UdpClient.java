@@ -38,7 +38,7 @@ public final class UdpClient implements AutoCloseable {
         socket.send(new DatagramPacket(bytes, bytes.length, to));
     }
 
-    /** The next datagram. */
+    /** The next datagram from the address to which this client sends. */
     public String receive() throws IOException {
         return receive(PATIENCE_MILLIS);
     }
@@ -46,10 +46,11 @@ public final class UdpClient implements AutoCloseable {
     private String receive(int millis) throws IOException {
         DatagramPacket packet = new DatagramPacket(new byte[65_536], 65_536);
         socket.setSoTimeout(millis);
-        socket.receive(packet);
-        if (!packet.getSocketAddress().equals(to)) {
-            throw new AssertionError("an answer came from " + packet.getSocketAddress());
-        }
+        // Another test may still send to the socket that had this port before.
+        do {
+            packet.setLength(65_536);
+            socket.receive(packet);
+        } while (!packet.getSocketAddress().equals(to));
         return new String(packet.getData(), 0, packet.getLength(), StandardCharsets.ISO_8859_1);
     }
 

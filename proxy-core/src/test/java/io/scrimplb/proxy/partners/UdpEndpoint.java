@@ -39,7 +39,8 @@ public final class UdpEndpoint implements AutoCloseable {
         thread.start();
     }
 
-    private static String ownHost() {
+    /** A loopback address that the tests in other processes hardly use. */
+    public static String ownHost() {
         return "127.51." + ProcessHandle.current().pid() % 250 + ".1";
     }
 
