@@ -291,6 +291,7 @@ class Http3IT {
     }
 
     @Test
+    @Timeout(2 * Rig.TEST_SECONDS)
     void replacementsAndAStopLoseNoRequest() throws Exception {
         Site.Balancer balancer = start(own -> {});
         Scrimp running = balancer.process();

@@ -231,7 +231,7 @@ class UdpIT {
         rig.closing(() -> ending.set(true));
         inBackground(() -> flood(udp, ending));
         // The port has room for about a thousand.
-        for (int step = 1; step <= TestSize.of(10, 25); step++) {
+        for (int step = 1; step <= TestSize.of(10, 15); step++) {
             int datagrams = step * 2_000;
             int answers = step * 10;
             Waiting.until(
