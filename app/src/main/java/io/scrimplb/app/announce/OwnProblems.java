@@ -153,12 +153,13 @@ final class OwnProblems implements Feature, MembershipEvents {
         expected.forEach((application, at) -> {
             PortWatch.Silence silence = ports.silent().get(at);
             if (silence != null) {
+                String cause = EndpointProblems.cause(silence, at.addresses().get(0), application.host() == null);
                 found.add(new MemberProblems.Entry(
                         Subject.APPLICATION,
                         application.name(),
                         application.endpointName(),
                         true,
-                        EndpointProblems.cause(silence, at.addresses().get(0), application.host() == null)));
+                        at.udp() ? EndpointProblems.ofUdp(cause) : cause));
             }
         });
         return found;

@@ -79,6 +79,16 @@ public final class EndpointProblems {
                                 + " in its firewall");
     }
 
+    /** Whether a cause says that the application listens on another address. */
+    public static boolean isElsewhere(String cause) {
+        return ofUdp(cause).startsWith(ofUdp(ELSEWHERE));
+    }
+
+    /** A cause in the words for an application with the protocol udp. */
+    public static String ofUdp(String cause) {
+        return cause.replace(UNREACHABLE, "takes no datagrams");
+    }
+
     /** Why endpoints are ejected or unhealthy, by their application, a blank, and their address. */
     public static Map<String, String> reasons(ProxyEngine proxy) {
         Map<String, String> reasons = new HashMap<>();

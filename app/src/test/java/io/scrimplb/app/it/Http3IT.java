@@ -154,6 +154,7 @@ class Http3IT {
         Waiting.until(
                 "the problem is gone",
                 () -> !balancer.admin().status().path("problems").toString().contains("http3"));
+        assertThat(balancer.admin().status().path("listeners").toString()).contains(port + "/udp", "http3");
 
         assertThat(request("/hello").text()).isEqualTo("hello stranger");
         Path upload = Files.write(directory.resolve("upload"), Http3Application.LARGE);

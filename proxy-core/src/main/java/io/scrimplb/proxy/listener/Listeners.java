@@ -82,7 +82,9 @@ public final class Listeners {
     /** The UDP ports of TLS listeners, by the name of the listener and {@link #HTTP3}. */
     private final Map<String, Bound> http3 = new HashMap<>();
 
-    private boolean http3Missing;
+    /** Why this machine cannot serve HTTP/3; null if it can, or if nobody has asked yet. */
+    private @Nullable String http3Missing;
+
     private InheritedSockets inherited = InheritedSockets.none();
     /** Clients wait for routes. */
     private boolean paused;
@@ -166,7 +168,7 @@ public final class Listeners {
     /**
      * Opens or closes the UDP ports of the TLS listeners for clients.
      *
-     * @return the ports that cannot be bound
+     * @return the ports that cannot be bound, or one problem if this machine has no HTTP/3
      */
     public List<SpecProblem> serveHttp3(boolean on) {
         closeHttp3(open -> !on);
@@ -177,8 +179,14 @@ public final class Listeners {
                     && tcp.spec instanceof HttpListenerSpec http
                     && http.tls()
                     && !tcp.handle.forParents()
-                    && !http3.containsKey(name)
-                    && hasHttp3()) {
+                    && !http3.containsKey(name)) {
+                http3Missing = http3Missing == null ? Http3Port.missing() : http3Missing;
+                if (http3Missing != null) {
+                    return List.of(new SpecProblem(
+                            SpecProblem.Kind.LISTENER,
+                            name,
+                            "HTTP/3 is not available here, so clients use TCP: " + http3Missing + "; turn off http3"));
+                }
                 InetSocketAddress address = tcp.address().address();
                 try {
                     http3.put(
@@ -196,15 +204,6 @@ public final class Listeners {
             }
         }
         return problems;
-    }
-
-    private boolean hasHttp3() {
-        String missing = http3Missing ? null : Http3Port.missing();
-        if (missing != null) {
-            http3Missing = true;
-            log.warn("HTTP/3 is not available here, so clients use TCP: {}", missing);
-        }
-        return !http3Missing;
     }
 
     private void closeHttp3(Predicate<Bound> gone) {
@@ -367,7 +366,10 @@ public final class Listeners {
         gone.handle.retire();
         closeHttp3(open -> open.handle == gone.handle);
         gone.sockets.close();
-        log.info("no longer listening on {}", text(gone.sockets.address()));
+        log.info(
+                "no longer listening on {}{}",
+                text(gone.sockets.address()),
+                gone.address().udp() ? "/udp" : "");
     }
 
     /** Asks the connections of closed listeners to close as soon as nothing is in flight. */

@@ -37,7 +37,9 @@ record PortCheck(PeerProbe others, String version) {
         TreeSet<Integer> ports = new TreeSet<>();
         TreeSet<Integer> udp = new TreeSet<>();
         for (ListenerStatus listener : listeners) {
-            if (listener.bound() && !isLocal(listener.address())) {
+            if (listener.bound()
+                    && !isLocal(listener.address())
+                    && !listener.protocol().equals(ListenerStatus.HTTP3)) {
                 ListenPort port = ListenPort.parse(listener.name());
                 (port.udp() ? udp : ports).add(port.number());
             }

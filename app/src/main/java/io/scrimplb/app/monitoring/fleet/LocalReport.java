@@ -150,7 +150,9 @@ public final class LocalReport {
                 one.put("name", endpoint.name());
             }
             one.put("weight", endpoint.weight()).put("version", endpoint.version());
-            EndpointSummary.of(endpoint, why.get(application.name() + ' ' + endpoint.address()))
+            String reason = why.get(application.name() + ' ' + endpoint.address());
+            EndpointSummary.of(
+                            endpoint, reason != null && application.isUdp() ? EndpointProblems.ofUdp(reason) : reason)
                     .writeTo(one);
             sample.endpoint(application.name(), endpoint.address()).writeTo(one);
         }

@@ -4,6 +4,7 @@ import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
+import io.scrimplb.app.routing.registry.EndpointLabels;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.membership.Claims;
@@ -67,6 +68,13 @@ final class EndpointFindings {
     }
 
     Judged judge(ApplicationStatus status, EndpointStatus endpoint) {
+        Judged found = find(status, endpoint);
+        return status.isUdp()
+                ? new Judged(found.endpoint(), EndpointProblems.ofUdp(found.cause()), found.notes())
+                : found;
+    }
+
+    private Judged find(ApplicationStatus status, EndpointStatus endpoint) {
         String application = status.name();
         MemberStatus member = members.get(endpoint.member());
         MemberProblems report = member == null ? MemberProblems.NONE : reported.of(member);
@@ -97,8 +105,15 @@ final class EndpointFindings {
         }
         boolean unfit = endpoint.facts().containsKey(EndpointFact.EJECTED)
                 || endpoint.facts().containsKey(EndpointFact.UNHEALTHY);
+        // The endpoints of other protocols are tried, and left out if they do not answer.
+        if (status.isUdp()
+                && member != null
+                && member.condition() == MemberStatus.Condition.AWAY
+                && EndpointLabels.isInternal(endpoint.address())) {
+            silent = "cannot be reached, because the backend with its tunnel is gone: start Scrimp there";
+        }
         // The member knows best. But behind a NAT it would not help to listen on the other address.
-        if (member != null && silent.startsWith(EndpointProblems.ELSEWHERE)) {
+        if (member != null && EndpointProblems.isElsewhere(silent)) {
             silent = reported.nat(member).orElse(silent);
         }
         if (!silent.isEmpty()) {

@@ -8,6 +8,7 @@ import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.Collections;
@@ -75,6 +76,11 @@ final class RegisteredMember {
         copy.endpoints = endpoints;
         copy.tcpEndpoints = tcpEndpoints;
         return copy;
+    }
+
+    /** Whether it had endpoints when it last went away, and all of them in its tunnel. */
+    boolean hadOnlyTunnel() {
+        return !endpoints.isEmpty() && endpoints.stream().allMatch(endpoint -> TunnelAddress.is(endpoint.getAddress()));
     }
 
     /** What its certificate allows; null while that is not known. */

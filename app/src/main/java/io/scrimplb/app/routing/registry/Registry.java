@@ -675,12 +675,13 @@ public final class Registry {
 
     /**
      * Whether an away backend can be forgotten: it has been away for some time and others offer its applications, or all
-     * its TCP endpoints have been unreachable for that time. Nothing shows that of a backend with only UDP endpoints.
+     * its TCP endpoints have been unreachable for that time. Nothing shows that of UDP endpoints, but those in a tunnel are gone with it.
      */
     private boolean isUseless(RegisteredMember known, Set<String> needed, Instant now) {
         Instant limit = now.minus(policy.retention().rememberFor());
         return needed.contains(known.handle)
-                ? known.tcpEndpoints.isEmpty() == known.endpoints.isEmpty()
+                ? (known.tcpEndpoints.isEmpty() == known.endpoints.isEmpty()
+                                || (known.hadOnlyTunnel() && !known.awaySince.isAfter(limit)))
                         && known.tcpEndpoints.stream()
                                 .allMatch(endpoint -> reachability
                                         .unreachableSince(endpoint)

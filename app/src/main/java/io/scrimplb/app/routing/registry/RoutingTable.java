@@ -230,7 +230,9 @@ final class RoutingTable {
                 String name = known.isTrusted() ? known.name() : known.handle;
                 List<InetSocketAddress> checked =
                         known.tcpEndpoints.stream().filter(needed::contains).toList();
-                boolean unreachable = !checked.isEmpty() && checked.stream().noneMatch(reachability::isReachable);
+                boolean unreachable = checked.isEmpty()
+                        ? known.hadOnlyTunnel()
+                        : checked.stream().noneMatch(reachability::isReachable);
                 findings.add(new ProblemFinder.Finding(
                         new Subject("backend", name),
                         unreachable

@@ -13,6 +13,7 @@ import io.scrimplb.app.process.Version;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
+import io.scrimplb.app.routing.control.ListenerStatus;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.proxy.ProxyEngine;
@@ -20,6 +21,7 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -115,9 +117,21 @@ final class LoadBalancerStatus implements Feature {
                 routed.revision(),
                 routed.registry().members(),
                 judged.applications(),
-                routed.listeners(),
+                withHttp3(routed.listeners()),
                 served,
                 judged.problems());
+    }
+
+    /** A UDP port that HTTP/3 has not got is among the problems instead. */
+    private List<ListenerStatus> withHttp3(List<ListenerStatus> listeners) {
+        List<ListenerStatus> all = new ArrayList<>();
+        for (ListenerStatus listener : listeners) {
+            all.add(listener);
+            if (proxy.boundListeners().containsKey(listener.name() + "/http3")) {
+                all.add(new ListenerStatus(listener.name() + "/udp", listener.address(), ListenerStatus.HTTP3, true));
+            }
+        }
+        return all;
     }
 
     /** A cheap number that changes when the status has changed or may have: with the routes, the problems that were found, and each request. */

@@ -11,12 +11,13 @@ import { applicationLink, Card, html, lines, Mark, named, pace, Page, Pending, S
 const isOut = ({ state }) => state === 'draining' || state === 'disabled';
 
 /** The mark of an endpoint, and its state in words. */
-function endpointState(endpoint, problems = []) {
+function endpointState(endpoint, { protocol, problems = [] }) {
   const { state, why, 'in-flight': inFlight } = endpoint, since = endpoint.since ? ` since ${moment(endpoint.since)}` : '';
   if (isOut(endpoint)) return ['paused', `${capital(state)}${since}: ${inFlight ? `${inFlight} in flight` : 'nothing in flight, safe to stop'}`];
   const blamed = problems.find(problem => problem.endpoint === endpoint.address);
   return {
-    fit: blamed ? [blamed.severity, 'Gets requests, but has a problem'] : ['ok', 'Ready'],
+    // Nothing can ask a UDP port whether it works.
+    fit: blamed ? [blamed.severity, 'In use, but has a problem'] : ['ok', protocol === 'udp' ? 'In use; no fault is known' : 'Ready'],
     sleeping: ['paused', `Sleeping${since}: the next request wakes it`],
     held: ['waiting', `Held${since}: its requests wait for a restart`],
     waiting: ['paused', `Out of use${since}: another version serves`],
@@ -32,7 +33,8 @@ function load(endpoint) {
     && html`, <span class="error">${percent(Math.min(1, errors / requests))} fail</span>`}`, latency != null && `95 % within ${duration(latency)}`);
 }
 
-function Endpoints({ application: { name, endpoints, problems } }) {
+function Endpoints({ application }) {
+  const { name, endpoints } = application;
   const canChange = useCanChange(), several = endpoints.length > 1;
   const buttons = one => html`
     ${several && html`<button type="button" aria-label="Weight of ${one.label}" onClick=${() => actions.weigh(name, one)}>Weight…</button>`}
@@ -42,7 +44,7 @@ function Endpoints({ application: { name, endpoints, problems } }) {
   return html`
     <${Card} id="endpoints" title="Endpoints" tools=${canChange && several && html`<button type="button" onClick=${() => actions.balance(name)}>Balancing…</button>`}>
       <${Table} rows=${endpoints} rowKey=${one => `${one.address} ${one.member}`} none="No machine offers it now." columns=${[
-    ['Endpoint', one => named(endpointState(one, problems)[0], one.label, html`<small>${endpointState(one, problems)[1]}</small>`)],
+    ['Endpoint', one => named(endpointState(one, application)[0], one.label, html`<small>${endpointState(one, application)[1]}</small>`)],
     ['Now', load],
     endpoints.some(one => one.version) && ['Version', one => one.version],
     several && ['Weight', one => one.weight, 'number'],
@@ -87,7 +89,7 @@ function Summary({ application }) {
           ${!problems.length && note && html`<p>${note}.</p>`}
           ${maintenance?.message && html`<p>Clients read: “${maintenance.message}”</p>`}
           ${redirect && html`<p>Redirects to ${redirect}</p>`}
-          <div class="help"><${Protection} application=${application} /><span class="dim">${last ? `Last request ${ago(last)}` : 'No request yet'}</span></div>
+          <div class="help"><${Protection} application=${application} /><span class="dim">${last ? `Last ${unitOf(application)} ${ago(last)}` : `No ${unitOf(application)} yet`}</span></div>
           ${useCanChange() && html`
             <div class="buttons">
               <a class="button main" href="${applicationLink(name)}/edit">Edit</a>

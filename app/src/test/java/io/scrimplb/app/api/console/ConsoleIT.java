@@ -219,6 +219,7 @@ class ConsoleIT {
         browser.press("Add application");
         browser.awaitText("main", "Port " + port + "/udp");
         browser.awaitText("main", "Flows");
+        browser.awaitText("main", "No flow yet");
         browser.picture("udp-page");
 
         browser.press("Edit");

@@ -107,6 +107,26 @@ final class ProblemMonitorTest {
     }
 
     @Test
+    void aUdpApplicationInTheTunnelOfAnAwayBackendIsDownButADirectOneMayRun() {
+        members.add(new MemberStatus(
+                "a",
+                "web1-a",
+                "web1",
+                Role.BACKEND,
+                "192.168.1.10:10000",
+                MemberStatus.Condition.AWAY,
+                false,
+                Claims.UNLIMITED));
+        Map.of("vpn", "[100:0:0:0:0:0:0:1]:1", "game", "192.168.1.10:2").forEach((name, address) -> {
+            var endpoint = new EndpointStatus(
+                    "web1-a", address, 100, null, false, 0, Map.of(), "", new EndpointStatus.Origin("web1", ""));
+            applications.add(new ApplicationStatus(name, "udp", List.of(":8500 udp"), List.of(endpoint), null));
+        });
+
+        assertThat(sentences()).singleElement().asString().startsWith("vpn is down: web1:1 cannot be reached");
+    }
+
+    @Test
     void aNatIsNamedIfTheAddressesShowIt() {
         join("a", Claims.UNLIMITED, "203.0.113.7");
         offer("blog", "a", 1, Map.of(EndpointFact.EJECTED, now));

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
 import static io.scrimplb.app.routing.registry.TestCluster.http;
+import static io.scrimplb.app.routing.registry.TestCluster.udp;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Announcement;
@@ -12,6 +13,7 @@ import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.TunnelMode;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import java.net.InetAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -95,6 +97,22 @@ final class RegistryTunnelTest {
 
         assertThat(cluster.endpoints("blog")).hasSize(1);
         assertThat(cluster.registry.awayInUse()).isEmpty();
+    }
+
+    @Test
+    void aUdpApplicationIsMissedAndThenForgottenWhenItsTunnelHasGone() {
+        cluster.joinBackends("pi");
+        throughTunnel(udp("vpn", 8500));
+        cluster.leave("pi");
+
+        cluster.pass(Duration.ofMinutes(1));
+        assertThat(cluster.listeners()).hasSize(2);
+        assertThat(cluster.problems()).singleElement().asString().contains("cannot be reached");
+
+        cluster.pass(Duration.ofMinutes(10));
+        assertThat(cluster.endpoints("vpn")).isEmpty();
+        cluster.pass(Duration.ofHours(1));
+        assertThat(cluster.listeners()).containsExactly("8080 Http");
     }
 
     @Test

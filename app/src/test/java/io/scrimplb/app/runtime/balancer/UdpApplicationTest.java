@@ -91,7 +91,7 @@ final class UdpApplicationTest {
         assertThat(lb.admin("GET /api/v1/doctor", "").body()).contains("no problem is known of vpn");
 
         application.close();
-        awaitText("/api/v1/status", "nothing listens there");
+        awaitText("/api/v1/status", "takes no datagrams, because nothing listens there");
     }
 
     @Test
