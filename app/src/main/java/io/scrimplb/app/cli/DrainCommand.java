@@ -163,7 +163,10 @@ final class DrainCommand implements Callable<Integer> {
         return "drained: " + what
                 + (streams == 0
                         ? ""
-                        : "; " + streams + (streams == 1 ? " WebSocket or stream is" : " WebSockets or streams are")
+                        : "; " + streams
+                                + (streams == 1
+                                        ? " WebSocket, stream or UDP flow is"
+                                        : " WebSockets, streams or UDP flows are")
                                 + " still open");
     }
 

@@ -96,7 +96,7 @@ class DrainCommandTest {
                         Map.of("blog", new ApplicationUsage(0, 0, List.of(socket), Map.of()))));
 
         assertThat(run("blog", "--wait")).isZero();
-        assertThat(out.toString()).contains("drained: blog; 1 WebSocket or stream is still open");
+        assertThat(out.toString()).contains("drained: blog; 1 WebSocket, stream or UDP flow is still open");
         assertThat(run("blog", "--wait-for-streams")).isEqualTo(1);
     }
 
