@@ -12,8 +12,10 @@ import io.netty.channel.unix.Errors;
 import io.netty.channel.unix.SegmentedDatagramPacket;
 import io.netty.handler.codec.quic.SegmentedDatagramPacketAllocator;
 import io.netty.util.ReferenceCountUtil;
+import io.scrimplb.proxy.telemetry.DropReason;
 import java.net.InetSocketAddress;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,14 +38,16 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
 
     private static final Logger log = LoggerFactory.getLogger(DatagramOutput.class);
 
-    private final Runnable dropped;
+    private final AmplificationLimit limit;
+    private final Consumer<DropReason> dropped;
     private boolean segmenting;
     private boolean flushPlanned;
     private int unflushedBytes;
     private long written;
 
     /** @param dropped called for each write that is dropped */
-    DatagramOutput(Runnable dropped) {
+    DatagramOutput(AmplificationLimit limit, Consumer<DropReason> dropped) {
+        this.limit = limit;
         this.dropped = dropped;
     }
 
@@ -63,13 +67,18 @@ final class DatagramOutput extends ChannelOutboundHandlerAdapter implements Segm
 
     @Override
     public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
-        int size = ((DatagramPacket) message).content().readableBytes();
+        DatagramPacket packet = (DatagramPacket) message;
+        int size = packet.content().readableBytes();
+        // A handshake has little to send, and quiche knows when its address is proved.
+        boolean allowed = size == 0
+                || QuicSocket.hasLongHeader(packet.content())
+                || limit.take(packet.recipient().getAddress(), size);
         // When a connection closes, Netty writes an empty datagram to learn that the others have left.
-        if (size == 0 || !ctx.channel().isWritable()) {
+        if (size == 0 || !allowed || !ctx.channel().isWritable()) {
             ReferenceCountUtil.release(message);
             promise.trySuccess();
             if (size > 0) {
-                dropped.run();
+                dropped.accept(allowed ? DropReason.CONGESTED : DropReason.REFUSED);
             }
             return;
         }

@@ -59,6 +59,9 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     /** Addresses and ports of a client that quiche keeps. It ignores packets from further ones. */
     static final int MAX_PATHS = 16;
 
+    /** What a client may send until its handshake is complete, with all repetitions. See {@link NativeMemoryGuard} for the cost. */
+    static final int MAX_HANDSHAKE_BYTES = 24 * 1024;
+
     /** A client that has moved so often is asked to connect again. Its last requests can use the other paths. */
     private static final int MAX_MOVES = MAX_PATHS / 2;
 
@@ -94,6 +97,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     private final Loop loop;
     private final QuicChannel channel;
     private final ClientPeer peer;
+    private final ProvedAddresses addresses;
     private final Runnable proved;
     private final QuicProgress progress;
     private final List<H3ClientStream> streams = new ArrayList<>();
@@ -118,12 +122,18 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     private long firstRefusedId = ALL_STREAMS;
 
     /** @param proved run when the handshake has ended, in whichever way */
-    H3ClientConnection(Http3Port port, H2Resources resources, QuicChannel channel, Runnable proved) {
+    H3ClientConnection(
+            Http3Port port,
+            H2Resources resources,
+            QuicChannel channel,
+            AmplificationLimit amplification,
+            Runnable proved) {
         this.port = port;
         this.resources = resources;
         this.loop = resources.loop();
         this.channel = channel;
         this.peer = ClientPeer.of(channel, new TlsSession("TLSv1.3", QuicContexts.HTTP_3, null));
+        this.addresses = new ProvedAddresses(amplification, channel);
         this.proved = proved;
         this.progress = new QuicProgress(loop.now());
         this.idleSinceNanos = loop.now();
@@ -143,6 +153,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         }
         established = true;
         proved.run();
+        addresses.add(peer.inet());
         idleSinceNanos = loop.now();
         listener().counters().handshake(loop.index(), HandshakeResult.OK);
         if (peer.addresses().isFromTheInternet()) {
@@ -155,15 +166,22 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         LimitSpec limits = context().snapshot().limits();
         long headBytes = (long) HEAD_FACTOR * limits.headerBytes() + (long) FIELD_BYTES * limits.headerCount();
         var settings = new DefaultHttp3SettingsFrame(new Http3Settings().maxFieldSectionSize(headBytes));
-        ctx.pipeline().addLast(new Http3ServerConnectionHandler(new Requests(), LAST, null, settings, true));
+        // The codec fails as soon as it is added if the client allows no control stream.
+        ctx.pipeline()
+                .addLast(new Failures())
+                .addAfter(
+                        ctx.name(), null, new Http3ServerConnectionHandler(new Requests(), LAST, null, settings, true));
     }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
         QuicStreamChannel stream = (QuicStreamChannel) message;
         loop.memory().charge(Footprint.QUIC_STREAM);
-        if (stream.type() == QuicStreamType.UNIDIRECTIONAL && ++unidirectional > MAX_UNIDIRECTIONAL_STREAMS) {
-            closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
+        if (stream.type() == QuicStreamType.UNIDIRECTIONAL) {
+            stream.pipeline().addFirst(new UnidirectionalInput());
+            if (++unidirectional > MAX_UNIDIRECTIONAL_STREAMS) {
+                closeSoon(Http3ErrorCode.H3_EXCESSIVE_LOAD);
+            }
         }
         // Without a next handler, Netty leaves it unregistered and unread.
         if (!closed) {
@@ -173,7 +191,11 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
 
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-        if (event instanceof QuicPathEvent.PeerMigrated moved
+        if (event instanceof QuicPathEvent.New path) {
+            addresses.seen(path.remote().getAddress());
+        } else if (event instanceof QuicPathEvent.Validated path) {
+            addresses.add(path.remote().getAddress());
+        } else if (event instanceof QuicPathEvent.PeerMigrated moved
                 && (++moves >= MAX_MOVES || !moved.remote().getAddress().equals(peer.inet()))) {
             goAway();
         }
@@ -367,8 +389,15 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
 
     @Override
     public long unexplainedBytes() {
-        updateProgress();
-        return progress.unexplainedBytes();
+        return progress.unexplainedBytes(channel);
+    }
+
+    /** Ends a handshake that has sent too much. Anybody can encrypt first packets, also with a forged address. */
+    void limitHandshake() {
+        if (!established && unexplainedBytes() > MAX_HANDSHAKE_BYTES) {
+            ended(HandshakeResult.MALFORMED);
+            abort();
+        }
     }
 
     @Override
@@ -428,6 +457,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         loop.executor().execute(() -> eachStream(H3ClientStream::gone));
         channel.closeFuture().addListener(done -> {
             proved.run();
+            addresses.clear();
             port.release();
         });
     }
@@ -448,16 +478,18 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         }
     }
 
-    @ChannelHandler.Sharable
-    private static final class Discarding extends ChannelInboundHandlerAdapter {
-        @Override
-        public void channelRead(ChannelHandlerContext ctx, Object message) {
-            ReferenceCountUtil.release(message);
-        }
-
+    private static class Failures extends ChannelInboundHandlerAdapter {
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             log.debug("{} fails: {}", ctx.channel(), cause.toString());
+        }
+    }
+
+    @ChannelHandler.Sharable
+    private static final class Discarding extends Failures {
+        @Override
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
+            ReferenceCountUtil.release(message);
         }
     }
 }

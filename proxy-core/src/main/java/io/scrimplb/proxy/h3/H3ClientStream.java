@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownReadComplete;
 import io.netty.handler.codec.DecoderException;
+import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http3.Http3DataFrame;
 import io.netty.handler.codec.http3.Http3ErrorCode;
 import io.netty.handler.codec.http3.Http3Exception;
@@ -109,6 +110,10 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
                 input.data(data.content());
             } else if (frame instanceof Http3HeadersFrame fields && !headCame) {
                 request(section(fields));
+            } else if (frame instanceof Http3HeadersFrame fields
+                    && fields.headers().contains(HttpHeaderNames.CONTENT_LENGTH)) {
+                // Netty's codec would check the body against this length instead of that in the head.
+                malformed("a content-length in the trailer");
             } else if (frame instanceof Http3HeadersFrame fields) {
                 begin();
                 input.trailers(section(fields).trailerLines());
@@ -189,6 +194,10 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     @Override
     public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
         if (event != ChannelInputShutdownReadComplete.INSTANCE || closed) {
+            return;
+        }
+        if (QuicInternals.isInsideFrame(stream)) {
+            malformed("a frame that is cut off");
             return;
         }
         input.end();

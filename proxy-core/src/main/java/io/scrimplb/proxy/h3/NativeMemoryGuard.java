@@ -21,6 +21,12 @@ final class NativeMemoryGuard {
     /** A connection that has sent less without a result is left alone. */
     static final int HARMLESS_BYTES = 16 * 1024;
 
+    /** When the memory has grown so far beyond the first ceiling, many such connections together may be the cause. */
+    static final int SLACK_BYTES = 8 << 20;
+
+    /** Then only a connection is left alone that has sent little more than its handshake. */
+    static final int HANDSHAKE_BYTES = 4 * 1024;
+
     /** Bytes of datagrams between two looks at the memory. */
     static final int INTERVAL_BYTES = 64 * 1024;
 
@@ -39,12 +45,14 @@ final class NativeMemoryGuard {
     private static final int PAGE_BYTES = 4_096;
 
     private final LongSupplier resident;
+    private final long firstCeiling;
     private long ceiling;
     private int sinceLook;
 
     /** @param resident bytes of memory that the process has now */
     NativeMemoryGuard(LongSupplier resident, long ceiling) {
         this.resident = resident;
+        this.firstCeiling = ceiling;
         this.ceiling = ceiling;
     }
 
@@ -65,7 +73,7 @@ final class NativeMemoryGuard {
     }
 
     /** A datagram was given to quiche. May close connections. */
-    void received(int bytes, Supplier<List<Suspect>> connections) {
+    void received(int bytes, Supplier<List<? extends Suspect>> connections) {
         sinceLook += bytes;
         if (sinceLook < INTERVAL_BYTES) {
             return;
@@ -77,10 +85,11 @@ final class NativeMemoryGuard {
         }
         // The C library keeps what is freed and uses it again, so only further growth counts.
         ceiling += excess;
+        int harmless = ceiling - firstCeiling > SLACK_BYTES ? HANDSHAKE_BYTES : HARMLESS_BYTES;
         record Ranked(Suspect connection, long bytes) {}
         List<Ranked> ranked = connections.get().stream()
                 .map(connection -> new Ranked(connection, connection.unexplainedBytes()))
-                .filter(one -> one.bytes > HARMLESS_BYTES)
+                .filter(one -> one.bytes > harmless)
                 .sorted(Comparator.comparingLong(Ranked::bytes).reversed())
                 .toList();
         // Twice the growth, so that the next interval finds room.

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h3;
 
+import io.netty.channel.ChannelHandler;
 import io.netty.handler.codec.quic.QuicChannel;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import java.lang.invoke.MethodHandle;
@@ -14,6 +15,8 @@ final class QuicInternals {
     private static final MethodHandle CAPACITY;
     private static final VarHandle FIN_SENT;
     private static final VarHandle INPUT_RESET;
+    private static final Class<? extends ChannelHandler> CODEC;
+    private static final VarHandle FRAME_TYPE;
     private static final long DONE = -1;
 
     static {
@@ -25,6 +28,10 @@ final class QuicInternals {
                     .asType(MethodType.methodType(long.class, QuicChannel.class, long.class));
             FIN_SENT = lookup.findVarHandle(stream, "finSent", boolean.class);
             INPUT_RESET = lookup.findVarHandle(stream, "inputReset", boolean.class);
+            CODEC = Class.forName("io.netty.handler.codec.http3.Http3FrameCodec")
+                    .asSubclass(ChannelHandler.class);
+            FRAME_TYPE = MethodHandles.privateLookupIn(CODEC, MethodHandles.lookup())
+                    .findVarHandle(CODEC, "type", long.class);
         } catch (ReflectiveOperationException e) {
             throw new LinkageError("this version of Netty is not supported", e);
         }
@@ -45,6 +52,12 @@ final class QuicInternals {
         } catch (Throwable e) {
             throw new IllegalStateException(e);
         }
+    }
+
+    /** Whether the codec has read only a part of a frame. It would take the end of the stream there for that of a whole request. */
+    static boolean isInsideFrame(QuicStreamChannel stream) {
+        ChannelHandler codec = stream.pipeline().get(CODEC);
+        return codec != null && (long) FRAME_TYPE.get(codec) >= 0;
     }
 
     /**

@@ -93,8 +93,9 @@ final class QuicProgress {
     }
 
     /** Bytes of all frames that have arrived, less those that streams have read. */
-    long unexplainedBytes() {
-        return bytesIn - packetsIn * PACKET_BYTES - allReadBytes;
+    long unexplainedBytes(QuicChannel connection) {
+        QuicConnectionStats stats = connection.collectStats().getNow();
+        return stats == null ? 0 : stats.recvBytes() - stats.recv() * PACKET_BYTES - allReadBytes;
     }
 
     long heldBytes() {

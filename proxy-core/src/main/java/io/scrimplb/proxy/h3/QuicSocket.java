@@ -72,6 +72,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private final DatagramSockets.Socket socket;
     private final DatagramOutput output;
     private final NativeMemoryGuard guard;
+    private final AmplificationLimit amplification = new AmplificationLimit();
 
     /**
      * The senders of handshakes without a token, by the ID that they chose. Netty answers to whoever has sent a connection's last datagram.
@@ -84,6 +85,9 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
     private long secondNanos;
     private int unprovedThisSecond;
 
+    /** Since the handshakes were last checked. */
+    private int handshakeBytes;
+
     // About the datagram that the codec reads at the moment.
     private @Nullable DatagramPacket reading;
     private boolean withoutToken;
@@ -94,7 +98,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         this.loop = resources.loop();
         this.socket = socket;
         this.guard = new NativeMemoryGuard(NativeMemoryGuard::residentBytes, port.memoryCeiling());
-        this.output = new DatagramOutput(() -> drop(DropReason.CONGESTED));
+        this.output = new DatagramOutput(amplification, this::drop);
     }
 
     @Override
@@ -106,6 +110,11 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             // Several datagrams with one system call.
             epoll.setMaxDatagramPayloadSize(MAX_DATAGRAM_BYTES);
         }
+    }
+
+    /** Whether a datagram that is not empty begins with a packet of a handshake. */
+    static boolean hasLongHeader(ByteBuf datagram) {
+        return (datagram.getByte(datagram.readerIndex()) & LONG_HEADER) != 0;
     }
 
     /** Index of the destination ID, if it is as long as those of this proxy; else negative. */
@@ -188,6 +197,8 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
             ctx.pipeline().addLast(output, codec(ids));
         }
         ids.reading(packet.sender().getAddress());
+        amplification.received(packet.sender().getAddress(), size);
+        boolean ofHandshake = hasLongHeader(datagram);
         loop.memory().passedToLibrary(size);
         long written = output.written();
         reading = packet;
@@ -201,12 +212,18 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         if (datagram.readableBytes() == size && output.written() == written) {
             drop(initial ? DropReason.MALFORMED : DropReason.NO_CONNECTION);
         } else {
+            amplification.check(packet.sender().getAddress());
             guard.received(size, this::connections);
+            handshakeBytes += ofHandshake && datagram.readableBytes() < size ? size : 0;
+            if (handshakeBytes >= NativeMemoryGuard.INTERVAL_BYTES) {
+                handshakeBytes = 0;
+                connections().forEach(H3ClientConnection::limitHandshake);
+            }
         }
     }
 
-    private List<NativeMemoryGuard.Suspect> connections() {
-        List<NativeMemoryGuard.Suspect> all = new ArrayList<>();
+    private List<H3ClientConnection> connections() {
+        List<H3ClientConnection> all = new ArrayList<>();
         loop.forEachSweepable(one -> {
             if (one instanceof H3ClientConnection connection) {
                 all.add(connection);
@@ -299,7 +316,7 @@ final class QuicSocket extends ChannelInboundHandlerAdapter {
         }
         ClientAddresses.store(connection, new ProxyHeader(first.sender(), first.recipient(), false));
         if (hasRoom(loop) && port.admission().enter(connection, loop) && port.retain()) {
-            connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, proved));
+            connection.pipeline().addLast(new H3ClientConnection(port, resources, connection, amplification, proved));
         } else {
             proved.run();
             drop(DropReason.LIMIT);

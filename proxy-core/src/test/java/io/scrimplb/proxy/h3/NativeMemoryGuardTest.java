@@ -54,6 +54,17 @@ class NativeMemoryGuardTest {
     }
 
     @Test
+    void manySmallConnectionsCannotGrowTheMemoryWithoutEnd() {
+        var browser = connection(2_000);
+        connection(NativeMemoryGuard.HARMLESS_BYTES);
+
+        grow(NativeMemoryGuard.SLACK_BYTES);
+        assertThat(open).hasSize(2);
+        grow(1 << 20);
+        assertThat(open).containsExactly(browser);
+    }
+
+    @Test
     @EnabledOnOs(OS.LINUX)
     void theMemoryOfThisProcessIsKnown() {
         assertThat(NativeMemoryGuard.residentBytes()).isBetween(10L << 20, NativeMemoryGuard.ceilingOfProcess());

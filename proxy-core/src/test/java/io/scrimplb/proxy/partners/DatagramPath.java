@@ -19,6 +19,7 @@ public final class DatagramPath implements AutoCloseable {
     private final List<DatagramSocket> senders = new CopyOnWriteArrayList<>();
     private final List<byte[]> answers = new CopyOnWriteArrayList<>();
     private volatile SocketAddress client;
+    private volatile byte[] lastOfClient;
     private volatile IntFunction<DatagramSocket> route;
     private volatile BooleanSupplier losesAnswer = () -> false;
 
@@ -28,6 +29,7 @@ public final class DatagramPath implements AutoCloseable {
         AtomicInteger numbers = new AtomicInteger();
         follow(front, packet -> {
             client = packet.getSocketAddress();
+            lastOfClient = Arrays.copyOf(packet.getData(), packet.getLength());
             DatagramSocket from = route.apply(numbers.getAndIncrement());
             if (from != null) {
                 from.send(new DatagramPacket(packet.getData(), packet.getLength(), server));
@@ -66,6 +68,10 @@ public final class DatagramPath implements AutoCloseable {
 
     public void loseAnswers(BooleanSupplier when) {
         losesAnswer = when;
+    }
+
+    public byte[] lastOfClient() {
+        return lastOfClient;
     }
 
     /** The first datagrams that the client has got. */

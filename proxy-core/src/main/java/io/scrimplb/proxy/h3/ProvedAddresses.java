@@ -1,0 +1,68 @@
+package io.scrimplb.proxy.h3;
+
+import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicConnectionPathStats;
+import io.netty.handler.codec.quic.QuicConnectionStats;
+import java.net.InetAddress;
+import java.util.HashSet;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Tells the {@link AmplificationLimit} which addresses the client of one connection has proved. Runs on the connection's event loop. */
+final class ProvedAddresses {
+    /** The state of a path in quiche from which on the client has answered a challenge there. Netty's event comes a round trip later. */
+    private static final long ANSWERED = 2;
+
+    private final AmplificationLimit limit;
+    private final QuicChannel connection;
+    private final Set<InetAddress> proved = new HashSet<>(2);
+    private final Runnable check = this::check;
+    private @Nullable InetAddress watched;
+
+    ProvedAddresses(AmplificationLimit limit, QuicChannel connection) {
+        this.limit = limit;
+        this.connection = connection;
+    }
+
+    void add(InetAddress address) {
+        if (connection.isOpen() && proved.size() < H3ClientConnection.MAX_PATHS && proved.add(address)) {
+            limit.prove(address);
+        }
+    }
+
+    /** The client has sent from this address, or has forged it. */
+    void seen(InetAddress address) {
+        if (connection.isOpen() && !proved.contains(address)) {
+            unwatch();
+            watched = address;
+            limit.watch(address, check);
+        }
+    }
+
+    private void check() {
+        QuicConnectionStats stats = connection.collectStats().getNow();
+        for (int i = 0; stats != null && i < stats.pathsCount(); i++) {
+            QuicConnectionPathStats path = connection.collectPathStats(i).getNow();
+            if (path != null
+                    && path.validationState() >= ANSWERED
+                    && path.peerAddress().getAddress().equals(watched)) {
+                add(path.peerAddress().getAddress());
+                unwatch();
+            }
+        }
+    }
+
+    private void unwatch() {
+        if (watched != null) {
+            limit.unwatch(watched, check);
+            watched = null;
+        }
+    }
+
+    /** The connection has closed. */
+    void clear() {
+        unwatch();
+        proved.forEach(limit::forget);
+        proved.clear();
+    }
+}

@@ -1,0 +1,207 @@
+package io.scrimplb.proxy.behaviour;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.netty.buffer.ByteBufAllocatorMetric;
+import io.netty.buffer.Unpooled;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.netty.handler.codec.http3.DefaultHttp3Headers;
+import io.netty.handler.codec.http3.DefaultHttp3HeadersFrame;
+import io.netty.handler.codec.quic.QuicStreamChannel;
+import io.netty.handler.codec.quic.QuicStreamResetException;
+import io.netty.handler.codec.quic.QuicStreamType;
+import io.scrimplb.proxy.h3.Http3Port;
+import io.scrimplb.proxy.partners.BodyBytes;
+import io.scrimplb.proxy.partners.DatagramPath;
+import io.scrimplb.proxy.partners.FirstPackets;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.QuicPeer;
+import io.scrimplb.proxy.partners.TestAuthority;
+import io.scrimplb.proxy.spec.TlsSpec;
+import io.scrimplb.proxy.telemetry.DropReason;
+import io.scrimplb.proxy.telemetry.HandshakeResult;
+import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.testing.CapturedLog;
+import java.io.IOException;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
+import java.nio.channels.DatagramChannel;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Clients that turn QUIC or Netty's codecs against the proxy, or against somebody else. */
+@Timeout(90)
+final class QuicAbuseTest {
+    private static final String SECURE = "secure";
+    private static final String HOST = "app.example";
+    private static final int LARGE = 1_000_000;
+    private static final Duration PATIENCE = Duration.ofSeconds(30);
+
+    @RegisterExtension
+    final ProxyFixture proxy = new ProxyFixture().loops(1);
+
+    private final CompletableFuture<Void> release = new CompletableFuture<>();
+
+    @BeforeEach
+    void serve() {
+        Assumptions.assumeTrue(Http3Port.missing() == null, Http3Port.missing());
+        HttpEndpoint app = proxy.with(HttpEndpoint.start(exchange -> {
+            if (exchange.target().equals("/large")) {
+                release.join();
+                exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: " + LARGE + "\r\n\r\n");
+                BodyBytes.write(exchange.out(), 1, LARGE);
+            } else {
+                exchange.send(200, BodyBytes.digest(exchange.body()));
+            }
+        }));
+        proxy.start(SpecBuilder.bare()
+                .https(SECURE, SpecBuilder.anyPort())
+                .upstream("app", app.address())
+                .route(SECURE, HOST, "/", "app")
+                .clientHeader(Duration.ofMinutes(5))
+                .tls(new TlsSpec(List.of(TestAuthority.SHARED.ec(HOST)), List.of(), List.of(), true, true)));
+    }
+
+    @AfterEach
+    void letGo() {
+        release.complete(null);
+    }
+
+    private QuicPeer client(InetSocketAddress at) throws InterruptedException {
+        return proxy.with(new QuicPeer(at, HOST));
+    }
+
+    private ListenerCounters counters() {
+        return proxy.server().traffic().listeners().iterator().next();
+    }
+
+    private void send(DatagramSocket from, byte[] datagram) throws IOException {
+        from.send(new DatagramPacket(datagram, datagram.length, proxy.address(SECURE)));
+    }
+
+    @Test
+    void aHandshakeCannotPileUpPiecesBehindAGap() throws Exception {
+        FirstPackets packets = new FirstPackets();
+        AtomicInteger offset = new AtomicInteger();
+        try (DatagramSocket stranger = new DatagramSocket()) {
+            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(2)).until(() -> {
+                ByteBuffer frames = ByteBuffer.allocate(FirstPackets.FRAME_BYTES);
+                while (frames.hasRemaining()) {
+                    // CRYPTO with one byte, below the offset at which quiche would end the connection.
+                    frames.put((byte) 6)
+                            .putShort((short) (0x4001 + offset.getAndIncrement() % 16_000))
+                            .put((byte) 1)
+                            .put((byte) 0);
+                }
+                send(stranger, packets.next(frames.array()));
+                return counters().handshakes(HandshakeResult.MALFORMED) > 0;
+            });
+        }
+    }
+
+    @Test
+    void aDownloadCannotBeAimedAtSomebodyElse() throws Exception {
+        DatagramPath path = proxy.with(new DatagramPath(proxy.address(SECURE)));
+        client(path.address()).get(HOST, "/large");
+        await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == 1);
+        byte[] last = await().atMost(PATIENCE).until(path::lastOfClient, datagram -> datagram[0] >= 0);
+        path.close();
+        // The connection's ID, and nothing that can be decrypted.
+        byte[] forged = Arrays.copyOf(last, 60);
+
+        forged[30]++;
+
+        try (DatagramChannel victim = DatagramChannel.open().bind(new InetSocketAddress("127.0.0.9", 0))) {
+            send(victim.socket(), forged);
+            release.complete(null);
+
+            await().atMost(PATIENCE).until(() -> counters().dropped(DropReason.REFUSED) > 0);
+            ByteBuffer got = ByteBuffer.allocate(LARGE);
+            victim.configureBlocking(false);
+            while (victim.receive(got) != null) {
+                assertThat(got.position()).isLessThanOrEqualTo(3 * forged.length);
+            }
+        }
+        // Ends the request, whose client is gone.
+        proxy.server().ban(InetAddress::isLoopbackAddress, 0);
+    }
+
+    @Test
+    void aClientThatHasMovedGetsItsWholeDownload() throws Exception {
+        DatagramPath path = proxy.with(new DatagramPath(proxy.address(SECURE)));
+        QuicPeer.Call download = client(path.address()).get(HOST, "/large");
+        await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == 1);
+
+        DatagramSocket moved = path.sender("127.0.0.5", true);
+        path.route(number -> moved);
+        release.complete(null);
+
+        assertThat(BodyBytes.digest(download.body())).isEqualTo(BodyBytes.digest(1, LARGE));
+    }
+
+    @Test
+    void aBodyThatIsCutOffIsNoWholeRequest() throws Exception {
+        QuicPeer client = client(proxy.address(SECURE));
+        QuicPeer.Call inFrame = client.open("POST", HOST, "/");
+        QuicPeer.Call byTrailer = client.open("POST", HOST, "/", "content-length", "9");
+
+        // DATA announces nine bytes, and has one.
+        inFrame.stream()
+                .pipeline()
+                .firstContext()
+                .writeAndFlush(Unpooled.wrappedBuffer(new byte[] {0, 9, 1}))
+                .await();
+        byTrailer.send(new byte[1]);
+        byTrailer.stream()
+                .writeAndFlush(new DefaultHttp3HeadersFrame(new DefaultHttp3Headers().add("content-length", "1")))
+                .await();
+
+        assertThatThrownBy(inFrame.end()::body).hasCauseInstanceOf(QuicStreamResetException.class);
+        assertThatThrownBy(byTrailer.end()::body).hasCauseInstanceOf(QuicStreamResetException.class);
+    }
+
+    @Test
+    void aStreamOfInvalidInstructionsIsNotKept() throws Exception {
+        QuicStreamChannel encoder = client(proxy.address(SECURE))
+                .connection()
+                .createStream(QuicStreamType.UNIDIRECTIONAL, null)
+                .get();
+        byte[] instructions = new byte[2 * LARGE];
+        Arrays.fill(instructions, (byte) 0xff);
+        // The type of QPACK's encoder stream, and a table size that never ends.
+        instructions[0] = 2;
+        ByteBufAllocatorMetric buffers = UnpooledByteBufAllocator.DEFAULT.metric();
+        long before = buffers.usedDirectMemory();
+
+        assertThat(encoder.writeAndFlush(Unpooled.wrappedBuffer(instructions)).await(PATIENCE.toMillis()))
+                .isTrue();
+
+        assertThat(buffers.usedDirectMemory() - before).isLessThan(LARGE);
+    }
+
+    @Test
+    void aClientThatAllowsNoControlStreamCausesNoWarning() throws Exception {
+        try (CapturedLog log = new CapturedLog()) {
+            proxy.with(new QuicPeer(proxy.address(SECURE), HOST, 0));
+
+            await().atMost(PATIENCE)
+                    .until(() -> counters().handshakes(HandshakeResult.OK) == 1
+                            && counters().connections() == 0);
+            assertThat(log.lines("reached at the tail")).isEmpty();
+        }
+    }
+}
