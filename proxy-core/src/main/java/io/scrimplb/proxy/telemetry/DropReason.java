@@ -6,7 +6,7 @@ public enum DropReason {
     MALFORMED("malformed"),
     /** It belongs to no QUIC connection that is open. */
     NO_CONNECTION("no-connection"),
-    /** Its sender is banned or not allowed, or is this proxy itself; or its QUIC recipient has not proved its address. */
+    /** Its sender is banned or not allowed, or is this proxy or its endpoint; or its QUIC recipient has not proved its address. */
     REFUSED("refused"),
     /** A limit leaves no room for a further flow or connection. */
     LIMIT("limit"),

@@ -138,7 +138,10 @@ public final class UdpPort implements DatagramService, Sweepable {
         if (to == null
                 || context.bans().contains(client)
                 || !to.admits(client, null)
-                || dialer.breakLoop(sender, port)) {
+                || dialer.breakLoop(sender, port)
+                // With this forged sender, an application would answer its own answers for ever.
+                || to.endpoints().stream()
+                        .anyMatch(endpoint -> endpoint.address().equals(sender))) {
             dropped(DropReason.REFUSED);
             return null;
         }

@@ -23,7 +23,10 @@ import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
@@ -319,6 +322,18 @@ class UdpTest {
 
         until("it is dropped", () -> counters().dropped(DropReason.REFUSED) > 0);
         assertThat(counters().connections()).isLessThanOrEqualTo(1);
+    }
+
+    @Test
+    void aSenderCannotPassForTheEndpoint() throws Exception {
+        try (DatagramSocket endpoint = new DatagramSocket(SpecBuilder.anyPort())) {
+            proxy.start(SpecBuilder.udpTo((InetSocketAddress) endpoint.getLocalSocketAddress()));
+
+            endpoint.send(new DatagramPacket(new byte[1], 1, proxy.address("udp")));
+
+            until("it is dropped", () -> counters().dropped(DropReason.REFUSED) > 0);
+            assertThat(counters().connections()).isZero();
+        }
     }
 
     @Test
