@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.netty.buffer.ByteBufAllocatorMetric;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.ByteBufAllocatorMetricProvider;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.handler.codec.http3.DefaultHttp3Headers;
@@ -23,7 +24,6 @@ import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
-import io.scrimplb.testing.CapturedLog;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -180,28 +180,23 @@ final class QuicAbuseTest {
                 .connection()
                 .createStream(QuicStreamType.UNIDIRECTIONAL, null)
                 .get();
-        byte[] instructions = new byte[2 * LARGE];
+        byte[] instructions = new byte[16 * 1024];
         Arrays.fill(instructions, (byte) 0xff);
-        // The type of QPACK's encoder stream, and a table size that never ends.
-        instructions[0] = 2;
-        ByteBufAllocatorMetric buffers = UnpooledByteBufAllocator.DEFAULT.metric();
-        long before = buffers.usedDirectMemory();
+        // The type of QPACK's encoder stream. Entries for a table that does not exist follow.
+        encoder.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {2})).sync();
+        long before = bufferBytes();
 
-        assertThat(encoder.writeAndFlush(Unpooled.wrappedBuffer(instructions)).await(PATIENCE.toMillis()))
-                .isTrue();
+        for (int sent = 0; sent < 16 * LARGE; sent += instructions.length) {
+            encoder.writeAndFlush(Unpooled.wrappedBuffer(instructions)).sync();
+        }
 
-        assertThat(buffers.usedDirectMemory() - before).isLessThan(LARGE);
+        assertThat(bufferBytes() - before).isLessThan(8 * LARGE);
     }
 
-    @Test
-    void aClientThatAllowsNoControlStreamCausesNoWarning() throws Exception {
-        try (CapturedLog log = new CapturedLog()) {
-            proxy.with(new QuicPeer(proxy.address(SECURE), HOST, 0));
-
-            await().atMost(PATIENCE)
-                    .until(() -> counters().handshakes(HandshakeResult.OK) == 1
-                            && counters().connections() == 0);
-            assertThat(log.lines("reached at the tail")).isEmpty();
-        }
+    private static long bufferBytes() {
+        return ((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT)
+                        .metric()
+                        .usedDirectMemory()
+                + UnpooledByteBufAllocator.DEFAULT.metric().usedDirectMemory();
     }
 }

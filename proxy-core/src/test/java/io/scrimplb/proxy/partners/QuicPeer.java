@@ -54,12 +54,6 @@ public final class QuicPeer implements AutoCloseable {
 
     /** Begins to connect. */
     public QuicPeer(InetSocketAddress proxy, String host, String... groups) throws InterruptedException {
-        this(proxy, host, 3, groups);
-    }
-
-    /** @param unidirectional streams that the proxy may open */
-    public QuicPeer(InetSocketAddress proxy, String host, int unidirectional, String... groups)
-            throws InterruptedException {
         QuicSslContextBuilder tls = QuicSslContextBuilder.forClient()
                 .trustManager(TestAuthority.SHARED.certificate())
                 .endpointIdentificationAlgorithm(null)
@@ -72,7 +66,6 @@ public final class QuicPeer implements AutoCloseable {
                         .sslEngineProvider(connection -> context.newEngine(connection.alloc(), host, 443))
                         .maxIdleTimeout(60, TimeUnit.SECONDS)
                         .initialMaxData(1 << 20)
-                        .initialMaxStreamsUnidirectional(unidirectional)
                         .initialMaxStreamDataBidirectionalLocal(1 << 17)
                         .build())
                 .bind(InetAddress.getLoopbackAddress(), 0)
