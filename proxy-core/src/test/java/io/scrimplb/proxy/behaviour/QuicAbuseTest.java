@@ -186,8 +186,9 @@ final class QuicAbuseTest {
         encoder.writeAndFlush(Unpooled.wrappedBuffer(new byte[] {2})).sync();
         long before = bufferBytes();
 
-        for (int sent = 0; sent < 16 * LARGE; sent += instructions.length) {
-            encoder.writeAndFlush(Unpooled.wrappedBuffer(instructions)).sync();
+        // The proxy may also end the connection.
+        for (int sent = 0; sent < 16 * LARGE && encoder.parent().isActive(); sent += instructions.length) {
+            encoder.writeAndFlush(Unpooled.wrappedBuffer(instructions)).await();
         }
 
         assertThat(bufferBytes() - before).isLessThan(8 * LARGE);

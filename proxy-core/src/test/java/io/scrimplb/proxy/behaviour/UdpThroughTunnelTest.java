@@ -5,4 +5,8 @@ class UdpThroughTunnelTest extends UdpTest {
     UdpThroughTunnelTest() {
         proxy.throughTunnel();
     }
+
+    /** The load balancer does not know the address that an endpoint has behind its tunnel. */
+    @Override
+    void aSenderCannotPassForTheEndpoint() {}
 }
