@@ -3,11 +3,13 @@ endpoints, connections to the origin kept, X-Forwarded headers set, timeouts on,
 
 import json
 import os
+import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
 import tools
 from certificate import Certificate
+from failure import Failure
 from origin import nginx_main, temporary_paths
 from scenarios import HOST
 
@@ -284,3 +286,17 @@ def environment(additions: dict[str, str]) -> dict[str, str]:
     """The user's, but for what would configure the thing that is measured."""
     ours = ("SCRIMP_", "JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS")
     return {key: value for key, value in os.environ.items() if not key.startswith(ours)} | additions
+
+
+def packaged_options(java: str, jar: Path, role: str, configuration: Path, archives: Path | None = None) -> list[str]:
+    """What the package and the image give the JVM: the output of this jar's `jvm-options`.
+
+    :param role: "lb" or "backend"
+    :param archives: directory for an archive of classes, which the packages also use
+    """
+    command = [java, "-XX:TieredStopAtLevel=1", "-jar", str(jar), "jvm-options", role, "-c", str(configuration)]
+    command += ["--archive", str(archives)] if archives else []
+    result = subprocess.run(command, capture_output=True, text=True, timeout=300, env=environment({}), check=False)
+    if result.returncode:
+        raise Failure(f"jvm-options of {jar} failed: {result.stderr.strip()}")
+    return result.stdout.split()
