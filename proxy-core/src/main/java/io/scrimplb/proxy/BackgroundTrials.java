@@ -21,7 +21,9 @@ import io.scrimplb.proxy.upstream.Upstream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -32,7 +34,7 @@ import org.slf4j.LoggerFactory;
  * has to find out. Everything runs on one event loop, so that never too many endpoints are aside.
  */
 final class BackgroundTrials implements VersionProbes {
-    /** Time between two scans. Costs nothing while all endpoints work. */
+    /** Time between two scans. There are none while all endpoints work. */
     private static final long SCAN_MILLIS = 250;
 
     /** Trials that begin at one scan. */
@@ -66,6 +68,7 @@ final class BackgroundTrials implements VersionProbes {
     private final ProxyContext context;
     private final Supplier<CompiledSpec> current;
     private final TrialLimiter turns = new TrialLimiter(MAX_TRIALS);
+    private final AtomicBoolean planned = new AtomicBoolean();
 
     BackgroundTrials(EventLoops loops, ProxyContext context, Supplier<CompiledSpec> current) {
         this.context = context;
@@ -77,7 +80,19 @@ final class BackgroundTrials implements VersionProbes {
 
     void start() {
 
-        loop.executor().scheduleWithFixedDelay(this::scan, 0, SCAN_MILLIS, TimeUnit.MILLISECONDS);
+        trials.onCase(() -> plan(SCAN_MILLIS / 2));
+    }
+
+    private void plan(long delayMillis) {
+        if (planned.compareAndSet(false, true)) {
+            try {
+                loop.executor().schedule(this::scan, delayMillis, TimeUnit.MILLISECONDS);
+            } catch (RejectedExecutionException e) {
+                log.debug("the proxy has stopped, and tries no endpoints");
+            } catch (Error e) {
+                FailFastLoops.escalate(e);
+            }
+        }
     }
 
     private void scan() {
@@ -103,10 +118,14 @@ final class BackgroundTrials implements VersionProbes {
                 }
             });
         } catch (RuntimeException e) {
-            // An exception would end the timer, and no endpoint would come back any more.
+            // An exception would end the scans, and no endpoint would come back any more.
             log.debug("could not try endpoints", e);
         } catch (Error e) {
             FailFastLoops.escalate(e);
+        }
+        planned.set(false);
+        if (!trials.isEmpty()) {
+            plan(SCAN_MILLIS);
         }
     }
 

@@ -248,7 +248,7 @@ public final class Announcer implements Feature, MembershipEvents {
             measuring = true;
             HostLoadMeter meter = new HostLoadMeter();
             hostLoad.every(Duration.ofSeconds(1), () -> {
-                meter.measure().ifPresent(conditions::load);
+                meter.measureIfDue().ifPresent(conditions::load);
                 conditions.failing(local.failing());
             });
         }

@@ -22,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,6 +31,9 @@ import org.jspecify.annotations.Nullable;
 final class OwnProblems implements Feature, MembershipEvents {
     /** Kinds of problems that the load balancers see themselves, or that somebody wants. */
     private static final Set<String> NOT_SENT = Set.of("link", "drain");
+
+    /** While nothing is wrong or new, only one of so many checks lists the problems of all features. */
+    private static final int CALM_CHECKS = 5;
 
     private final Role role;
     private final Announcer announcer;
@@ -44,6 +48,7 @@ final class OwnProblems implements Feature, MembershipEvents {
     private @Nullable Announcement followed;
     private Map<Application, PortWatch.Place> places = Map.of();
     private int watched;
+    private int skipped;
     private MemberProblems sent = MemberProblems.NONE;
 
     OwnProblems(
@@ -66,7 +71,7 @@ final class OwnProblems implements Feature, MembershipEvents {
             context.addProblems(() -> silent.stream().map(OwnProblems::problem).toList());
         }
         // The others ask a load balancer for its list, so it sends only what explains an endpoint.
-        context.addCheck(() -> check(role == Role.BACKEND ? context.problems() : local.problems()));
+        context.addCheck(() -> check(role == Role.BACKEND ? context::problems : local::problems));
     }
 
     @Override
@@ -79,17 +84,22 @@ final class OwnProblems implements Feature, MembershipEvents {
         return new Problem(Subject.application(entry.name()), place + " " + entry.message()).blaming(entry.endpoint());
     }
 
-    private void check(List<Problem> others) {
+    private void check(Supplier<List<Problem>> source) {
         Announcement now = announcer.announcement();
         boolean moved = viewChanged;
         viewChanged = false;
         boolean changed = moved || followed == null || followed.revision() != now.revision();
-        if (!changed
-                && others.isEmpty()
+        boolean calm = !changed
                 && sent.problems().isEmpty()
                 && !ports.isBusy(System.nanoTime())
                 && places.size() == watched
-                && sent.targets().equals(local.targets())) {
+                && sent.targets().equals(local.targets());
+        if (calm && ++skipped < CALM_CHECKS) {
+            return;
+        }
+        skipped = 0;
+        List<Problem> others = source.get();
+        if (calm && others.isEmpty()) {
             return;
         }
         if (changed) {

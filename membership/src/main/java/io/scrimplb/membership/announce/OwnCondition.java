@@ -16,8 +16,13 @@ final class OwnCondition {
     static final long PAUSE_MILLIS = 250;
     /** Shortest time between two messages about the load, and between two while the backend drains, ms. */
     static final long LOAD_MILLIS = 1_000;
-    /** Longest time between two messages, ms. Load balancers forget a load that is not repeated. */
+    /** Longest time between two messages, ms. A load balancer may have dropped the last one. */
     static final long REPEAT_MILLIS = 10_000;
+
+    /** The same if all is ready and only the load has changed for {@link #SETTLE_MILLIS}. Load balancers forget a load after 30 s. */
+    static final long SETTLED_REPEAT_MILLIS = 25_000;
+
+    private static final long SETTLE_MILLIS = 20_000;
 
     /** A smaller change of the load is not worth a message. Share of the host's CPU or memory. */
     private static final double NOTABLE = 0.05;
@@ -31,13 +36,16 @@ final class OwnCondition {
     /** When a change that matters was sent last. A mere repetition does not delay the next one, for which requests may wait. */
     private long changeSentAt = Long.MIN_VALUE / 2;
 
+    /** The same, or when the first message was sent. */
+    private long unsettledAt;
+
     private long due = NEVER;
     private long sequence;
 
     void set(BackendCondition next, long now) {
         long earliest = differ(next, current)
                 ? changeSentAt + PAUSE_MILLIS
-                : sentAt + (notable(next) ? LOAD_MILLIS : REPEAT_MILLIS);
+                : sentAt + (notable(next) ? LOAD_MILLIS : repeatMillis());
         current = next;
         due = Math.min(due, Math.max(now, earliest));
     }
@@ -61,10 +69,17 @@ final class OwnCondition {
             return Optional.empty();
         }
         changeSentAt = differ(current, sent) ? now : changeSentAt;
+        unsettledAt = sequence == 0 || changeSentAt == now ? now : unsettledAt;
         sentAt = now;
         sent = current;
-        due = now + (current.drain().isPresent() ? LOAD_MILLIS : REPEAT_MILLIS);
+        due = now + (current.drain().isPresent() ? LOAD_MILLIS : repeatMillis());
         return next();
+    }
+
+    private long repeatMillis() {
+        return sent.notReady().isEmpty() && sentAt - unsettledAt >= SETTLE_MILLIS
+                ? SETTLED_REPEAT_MILLIS
+                : REPEAT_MILLIS;
     }
 
     /** The message for a new load balancer; empty if nothing was set yet. */

@@ -25,6 +25,10 @@ final class BoundedMulticast extends NAKACK2 {
     private static final short STABLE_ID = ClassConfigurator.getProtocolId(STABLE.class);
     private static final int HEADER_BYTES = 128;
 
+    /** Runs after a message. JGroups skips one, and then tells the others its last sequence number in case they have missed it. */
+    private static final int RUNS = 4;
+
+    private final RetransmitTimer retransmits = new RetransmitTimer(xmit_interval, RUNS, this::retransmitNow);
     private final LongAdder refused = new LongAdder();
 
     private final Predicate<Address> restricted;
@@ -35,6 +39,21 @@ final class BoundedMulticast extends NAKACK2 {
     BoundedMulticast(Predicate<Address> restricted) {
         this.restricted = restricted;
         setId(ClassConfigurator.getProtocolId(NAKACK2.class));
+        xmit_interval = RetransmitTimer.IDLE_MILLIS;
+        sends_can_block = false;
+    }
+
+    private boolean retransmitNow() {
+        triggerXmit();
+        return running && getXmitTableMissingMessages() > 0;
+    }
+
+    @Override
+    public @Nullable Object down(Message message) {
+        if (message.getDest() == null) {
+            retransmits.wake(timer);
+        }
+        return super.down(message);
     }
 
     long refusedMessages() {
@@ -54,12 +73,18 @@ final class BoundedMulticast extends NAKACK2 {
 
     @Override
     public @Nullable Object up(Message message) {
+        if (message.getHeader(id) != null) {
+            retransmits.wake(timer);
+        }
         limit(message.getSrc());
         return isForgedStability(message) ? null : super.up(message);
     }
 
     @Override
     public void up(MessageBatch batch) {
+        if (batch.dest() == null) {
+            retransmits.wake(timer);
+        }
         limit(batch.sender());
         batch.removeIf(this::isForgedStability, true);
         super.up(batch);

@@ -48,6 +48,7 @@ final class BoundedUnicast extends UNICAST3 {
     private final ConcurrentMap<Address, Long> early = new ConcurrentHashMap<>();
 
     private final Predicate<Address> restricted;
+    private final RetransmitTimer retransmits = new RetransmitTimer(xmit_interval, 1, this::retransmitNow);
     /** Whether the table that this thread creates is for a sender with a join token. */
     private final ThreadLocal<Boolean> token = ThreadLocal.withInitial(() -> false);
 
@@ -67,6 +68,13 @@ final class BoundedUnicast extends UNICAST3 {
     BoundedUnicast(Predicate<Address> restricted) {
         this.restricted = restricted;
         setId(ClassConfigurator.getProtocolId(UNICAST3.class));
+        xmit_interval = RetransmitTimer.IDLE_MILLIS;
+        sends_can_block = false;
+    }
+
+    private boolean retransmitNow() {
+        triggerXmit();
+        return running && (getNumUnackedMessages() > 0 || getXmitTableMissingMessages() > 0);
     }
 
     long refusedMessages() {
@@ -102,6 +110,7 @@ final class BoundedUnicast extends UNICAST3 {
 
     @Override
     protected void handleDataReceived(Address sender, long seqno, short connection, boolean first, Message message) {
+        retransmits.wake(timer);
         // If there is no connection, this requests the first message, as the superclass does. JGroups limits how often.
         if (getReceiverEntry(sender, seqno, first, connection, message.dest()) != null) {
             early.remove(sender);
@@ -113,6 +122,7 @@ final class BoundedUnicast extends UNICAST3 {
 
     @Override
     public void up(MessageBatch batch) {
+        retransmits.wake(timer);
         Address sender = batch.sender();
         if (sender != null && !recv_table.containsKey(sender)) {
             batch.removeIf(
@@ -157,6 +167,7 @@ final class BoundedUnicast extends UNICAST3 {
             return super.down(message);
         } finally {
             entered(to);
+            retransmits.wake(timer);
         }
     }
 

@@ -61,7 +61,7 @@ record ClusterStack(
     /** JGroups threads. They never wait for the network, so the number does not depend on the size of the cluster. */
     private static final int MAX_THREADS = 16;
 
-    private static final long IDLE_THREAD_MILLIS = 10_000;
+    private static final long IDLE_THREAD_MILLIS = 30_000;
     /** Time for a suspected member to answer, ms. */
     private static final long VERIFY_MILLIS = 300;
     /** Time for the others to confirm a leave, a merge or a view, ms. */
@@ -87,15 +87,22 @@ record ClusterStack(
             Consumer<Address> tooLarge,
             Receiver receiver)
             throws Exception {
-        FailureDetector failures = new FailureDetector(suspectsChanged);
-        SenderRules rules = new SenderRules(spec.role(), failures::contains, whenConnected);
-        NettyTransport transport = new NettyTransport(network, rules);
-        transport.getThreadPool().setMaxThreads(MAX_THREADS).setKeepAliveTime(IDLE_THREAD_MILLIS);
-        transport.getThreadPool().setIncreaseMaxSizeDynamically(false);
 
         SeedDiscovery discovery = new SeedDiscovery(spec.role(), seeds, network::dialResult, diagnosis);
         ViewRules viewRules = new ViewRules(network::peer);
-        PartitionMerger merger = new PartitionMerger(discovery::targets, viewRules);
+        PartitionMerger merger = new PartitionMerger(discovery::targets, network::leadsIntoView, viewRules);
+        FailureDetector failures = new FailureDetector(suspectsChanged);
+        network.onSweep(() -> {
+            failures.check(network::quietMillis);
+            if (failures.suspectsAny()) {
+                merger.unsettle();
+            }
+        });
+        SenderRules rules =
+                new SenderRules(spec.role(), failures::contains, whenConnected.andThen(peer -> merger.unsettle()));
+        NettyTransport transport = new NettyTransport(network, rules);
+        transport.getThreadPool().setMaxThreads(MAX_THREADS).setKeepAliveTime(IDLE_THREAD_MILLIS);
+        transport.getThreadPool().setIncreaseMaxSizeDynamically(false);
         BoundedFragments fragments = new BoundedFragments(viewRules::restricted, tooLarge);
         BoundedViews views = new BoundedViews(viewRules);
         views.printLocalAddress(false)
@@ -143,7 +150,7 @@ record ClusterStack(
             new CodedChannel(
                             new SHARED_LOOPBACK(),
                             new SHARED_LOOPBACK_PING(),
-                            new PartitionMerger(List::of, rules),
+                            new PartitionMerger(List::of, at -> false, rules),
                             new FailureDetector(() -> {}),
                             new VERIFY_SUSPECT2(),
                             new BoundedMulticast(address -> false),

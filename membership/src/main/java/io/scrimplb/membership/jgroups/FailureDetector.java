@@ -1,11 +1,13 @@
 package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.transport.MemberAddress;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.ToLongFunction;
 import org.jgroups.Address;
 import org.jgroups.EmptyMessage;
 import org.jgroups.Event;
@@ -17,28 +19,27 @@ import org.jgroups.protocols.FailureDetection;
 import org.jgroups.protocols.FailureDetection.HeartbeatHeader;
 import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.util.MessageBatch;
-import org.jgroups.util.TimeScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * JGroups' failure detection with two changes. Heartbeats go between {@link HeartbeatPartners}, at intervals that
- * depend on the size of the cluster. And it reports whom it suspects before JGroups has verified it, so that a load
+ * JGroups' failure detection with two changes. Heartbeats go between {@link HeartbeatPartners}, and only if nothing
+ * else has come for a while. And it reports whom it suspects before JGroups has verified it, so that a load
  * balancer can prefer other endpoints early: members without a heartbeat, and members whose connection broke, which the
  * transport reports. Any message from the member, or a view without it, ends the suspicion. Any message counts as a
  * heartbeat.
  *
- * <p>Members send heartbeats to the heads, each on its own timer, and the heads answer at once. The answer carries
- * TCP's acknowledgement, so that a head handles three packets for each heartbeat instead of four.
+ * <p>The side that notices the silence first sends a heartbeat, and the other one answers at once. The event loop of the network does both, so
+ * an idle member wakes no other thread for it.
  */
 final class FailureDetector extends FailureDetection {
-    /** Checks for each heartbeat interval. More checks notice a hang more precisely. */
-    private static final int CHECKS_PER_HEARTBEAT = 2;
-
     private static final short VERIFY_ID = ClassConfigurator.getProtocolId(VERIFY_SUSPECT2.class);
 
     private final Runnable whenChanged;
-    private final ClusterIntervals.Smoothed intervals = new ClusterIntervals.Smoothed();
+
     private final SilenceTracker<Address> silences = new SilenceTracker<>();
+    private volatile ClusterIntervals intervals = ClusterIntervals.of(1);
+    private volatile boolean checking;
+
     /** The members of the current view. */
     private volatile List<Address> everybody = List.of();
 
@@ -83,7 +84,7 @@ final class FailureDetector extends FailureDetection {
         } else if (event.getType() == Event.VIEW_CHANGE) {
             View view = event.arg();
             everybody = List.copyOf(view.getMembers());
-            intervals.setMembers(view.size(), System.nanoTime());
+            intervals = ClusterIntervals.of(view.size());
             // Not reported. The view follows, and until then a member that was removed must not look healthy again.
             suspects.retainAll(view.getMembers());
         }
@@ -112,28 +113,54 @@ final class FailureDetector extends FailureDetection {
         super.up(batch);
     }
 
-    @Override
-    protected void startHeartbeatSender() {
-        lock.lock();
-        try {
-            if (!isHeartbeatSenderRunning()) {
-                heartbeat_sender = timer.scheduleWithDynamicInterval(new HeartbeatTask(), false);
+    /** Whether anybody is suspected now. */
+    boolean suspectsAny() {
+        return !suspects.isEmpty();
+    }
+
+    /**
+     * Asks quiet members for a heartbeat, and suspects those that do not answer. Call it twice a second, on one thread. Does not block.
+     *
+     * @param quietMillis as {@link io.scrimplb.membership.transport.MemberNetwork#quietMillis}
+     */
+    void check(ToLongFunction<Address> quietMillis) {
+        if (!checking) {
+            return;
+        }
+        List<Address> silent = new ArrayList<>();
+        List<Address> watched = HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
+        silences.findQuiet(watched, quietMillis, System.nanoTime()).forEach((member, unansweredMillis) -> {
+            down_prot.down(heartbeat(member));
+            if (unansweredMillis >= patienceMillis(quietMillis.applyAsLong(member) == 0)) {
+                silent.add(member);
             }
-        } finally {
-            lock.unlock();
+        });
+        if (!silent.isEmpty()) {
+            timer.execute(() -> suspect(silent), false);
         }
     }
 
+    private long patienceMillis(boolean olderVersion) {
+        if (olderVersion) {
+            return intervals.timeoutMillis();
+        }
+        return MemberAddress.isLoadBalancer(local_addr)
+                ? intervals.loadBalancerWaitsMillis()
+                : intervals.backendWaitsMillis();
+    }
+
+    /** {@link #check} sends the heartbeats. */
+    @Override
+    protected void startHeartbeatSender() {}
+
     @Override
     protected void startTimeoutChecker() {
-        lock.lock();
-        try {
-            if (!isTimeoutCheckerRunning()) {
-                timeout_checker = timer.scheduleWithDynamicInterval(new CheckTask(), false);
-            }
-        } finally {
-            lock.unlock();
-        }
+        checking = true;
+    }
+
+    @Override
+    protected void stopTimeoutChecker() {
+        checking = false;
     }
 
     @Override
@@ -149,37 +176,19 @@ final class FailureDetector extends FailureDetection {
     }
 
     @Override
-    public long getTimeout() {
-        return intervals.timeoutMillis(System.nanoTime());
-    }
-
-    @Override
-    public long getInterval() {
-        return intervals.heartbeatMillis(System.nanoTime());
-    }
-
-    @Override
     protected long getTimeoutCheckInterval() {
-        return getInterval() / CHECKS_PER_HEARTBEAT;
+        return intervals.heartbeatMillis();
     }
 
     @Override
     protected String getTimeoutCheckerInfo() {
-        return "checks for silent members (timeout=" + getTimeout() + " ms)";
+        return "checks for silent members";
     }
 
     /** Only used by the superclass's checker, which never runs here. */
     @Override
     protected <T> boolean needsToBeSuspected(Address member, T value) {
         throw new UnsupportedOperationException();
-    }
-
-    private List<Address> heads() {
-        return HeartbeatPartners.heads(local_addr, everybody, suspects::contains);
-    }
-
-    private List<Address> watched() {
-        return HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
     }
 
     /**
@@ -200,8 +209,7 @@ final class FailureDetector extends FailureDetection {
     }
 
     private void answer(Address sender) {
-        // Heads send each other heartbeats on their own timers.
-        if (everybody.contains(sender) && !heads().contains(sender)) {
+        if (everybody.contains(sender)) {
             down_prot.down(heartbeat(sender).setFlag(Message.Flag.OOB));
         }
     }
@@ -211,38 +219,6 @@ final class FailureDetector extends FailureDetection {
         return new EmptyMessage(partner)
                 .setFlag(Message.TransientFlag.DONT_LOOPBACK, Message.TransientFlag.DONT_BLOCK)
                 .putHeader(id, new HeartbeatHeader());
-    }
-
-    /** Sends the heartbeats. */
-    private final class HeartbeatTask implements TimeScheduler.Task {
-        @Override
-        public void run() {
-            // A multicast since the last heartbeat replaces this one.
-            if (!mcast_sent.compareAndSet(true, false)) {
-                heads().forEach(head -> down_prot.down(heartbeat(head)));
-            }
-        }
-
-        @Override
-        public long nextInterval() {
-            return getInterval();
-        }
-    }
-
-    /** Checks for silent members. */
-    private final class CheckTask implements TimeScheduler.Task {
-        @Override
-        public void run() {
-            List<Address> silent = silences.findSilent(watched(), getTimeout(), System.nanoTime());
-            if (!silent.isEmpty()) {
-                suspect(silent);
-            }
-        }
-
-        @Override
-        public long nextInterval() {
-            return getTimeoutCheckInterval();
-        }
     }
 
     private void addSuspicions(Collection<Address> members) {

@@ -8,7 +8,7 @@ import java.util.function.Predicate;
 import org.jgroups.Address;
 
 /**
- * Decides who exchanges heartbeats. Members send heartbeats to the heads of the cluster, and the heads answer. The
+ * Decides who exchanges heartbeats. Each member exchanges them with the heads of the cluster. The
  * heads are the load balancers: one of them coordinates the cluster, and backends do not need each other. If all load
  * balancers are suspected, the first backend in the view that is not suspected is a head too, because it coordinates
  * then.

@@ -440,6 +440,7 @@ public final class JGroupsMembership implements Membership {
 
     private void seedsRead() {
         stack.discovery().seedsRead();
+        stack.merger().seedsRead();
         if (joined.isDone() && searches()) {
             stack.merger().searchNow();
             diagnosis.othersMissing(seedReader.seeds());

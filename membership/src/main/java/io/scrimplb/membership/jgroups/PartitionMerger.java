@@ -1,14 +1,19 @@
 package io.scrimplb.membership.jgroups;
 
 import io.scrimplb.membership.transport.MemberAddress;
+import java.net.InetSocketAddress;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jgroups.Address;
 import org.jgroups.EmptyMessage;
@@ -29,6 +34,9 @@ import org.jspecify.annotations.Nullable;
  * each time; with 100 members that is an answer of 10 kB. The first report from another partition starts a comparison
  * of views at once, is answered, and is forwarded to the coordinator of that partition.
  *
+ * <p>While nothing changes, members of one view have nothing to tell each other. They then report once a minute, and at the usual pace only to
+ * addresses outside their view.
+ *
  * <p>A merge leaves out members that join while it runs, or that answer too late. They keep a view whose coordinator is
  * alive, so they never form a partition of their own. Each of them takes part in the next merge by itself. So does a
  * backend that still follows the process which a load balancer has replaced, without waiting for the other backends.
@@ -47,8 +55,16 @@ final class PartitionMerger extends MERGE3 {
      */
     private static final int MAX_CONTACTED = 32;
 
-    private final Supplier<? extends Collection<? extends PhysicalAddress>> addresses;
+    /** Reports at the usual pace after the last sign of a change. */
+    private static final int UNSETTLED_REPORTS = 10;
+
+    /** Between two reports to members of the own view afterwards, ms. */
+    private static final long SETTLED_MILLIS = 60_000;
+
+    private final Supplier<? extends Collection<IpAddress>> addresses;
+    private final Predicate<InetSocketAddress> leadsIntoView;
     private final ViewRules rules;
+    private final AtomicInteger unsettledReports = new AtomicInteger(UNSETTLED_REPORTS);
     private final AtomicBoolean checking = new AtomicBoolean();
     private final AtomicLong lastContact = longAgo();
     private final AtomicLong lastAnswer = longAgo();
@@ -56,11 +72,19 @@ final class PartitionMerger extends MERGE3 {
     /** Members with join tokens have their own pause, so that they cannot delay the others. */
     private final AtomicLong lastRestrictedIntroduction = longAgo();
 
+    /** Whether the next report comes only after {@link #SETTLED_MILLIS}. */
+    private volatile boolean resting;
+
     /**
      * @param addresses of seeds and load balancers, maybe including this member; must not block
+     * @param leadsIntoView whether an address that no member advertises leads to one all the same; must not block
      * @param rules which views to believe
      */
-    PartitionMerger(Supplier<? extends Collection<? extends PhysicalAddress>> addresses, ViewRules rules) {
+    PartitionMerger(
+            Supplier<? extends Collection<IpAddress>> addresses,
+            Predicate<InetSocketAddress> leadsIntoView,
+            ViewRules rules) {
+        this.leadsIntoView = leadsIntoView;
         this.addresses = addresses;
         this.rules = rules;
         setId(ClassConfigurator.getProtocolId(MERGE3.class));
@@ -78,6 +102,42 @@ final class PartitionMerger extends MERGE3 {
         }
     }
 
+    /** Something may have changed, so this member reports at the usual pace again. Does not block. */
+    void unsettle() {
+        if (unsettledReports.getAndSet(UNSETTLED_REPORTS) == 0) {
+            timer.execute(this::restartTasks, false);
+        }
+    }
+
+    private synchronized void restartTasks() {
+        if (isInfoSenderRunning()) {
+            stopInfoSender();
+            startInfoSender();
+            startViewConsistencyChecker();
+        }
+    }
+
+    /** The seeds were read, and may lead to another partition now. */
+    void seedsRead() {
+        if (resting && !outsiders().isEmpty()) {
+            unsettle();
+        }
+    }
+
+    /** The addresses of seeds and load balancers that lead to no member of the view. */
+    private List<IpAddress> outsiders() {
+        View mine = view;
+        Set<IpAddress> outside = new HashSet<>(addresses.get());
+        if (mine != null) {
+            mine.getMembers().stream()
+                    .filter(MemberAddress::isLoadBalancer)
+                    .forEach(member -> addressOf(member).ifPresent(outside::remove));
+        }
+        return outside.stream()
+                .filter(at -> !leadsIntoView.test(new InetSocketAddress(at.getIpAddress(), at.getPort())))
+                .toList();
+    }
+
     @Override
     public Object down(Event event) {
         if (event.getType() == Event.TMP_VIEW) {
@@ -89,6 +149,7 @@ final class PartitionMerger extends MERGE3 {
             View next = event.arg();
             // Both tasks restart with every view, and use the new intervals then.
             setIntervals(next.size());
+            unsettledReports.set(UNSETTLED_REPORTS);
         }
         return super.down(event);
     }
@@ -126,6 +187,9 @@ final class PartitionMerger extends MERGE3 {
         View mine = view;
         if (id == null || id.getCreator() == null || mine == null) {
             return;
+        }
+        if (!id.equals(mine.getViewId()) || !mine.containsMember(sender)) {
+            unsettle();
         }
         boolean leftOut = isLeftOut(sender, id, mine) || followsPredecessor(sender, id.getCreator(), mine);
         // JGroups asks one member for each view id, and none that has the id of its own view.
@@ -274,14 +338,26 @@ final class PartitionMerger extends MERGE3 {
 
     /** Reports at random intervals, so that members do not all report at the same time. */
     private final class ReportTask implements TimeScheduler.Task {
+        private long reportedNanos = System.nanoTime();
+
         @Override
         public void run() {
-            sendInfo();
+            long now = System.nanoTime();
+            boolean settled = unsettledReports.getAndUpdate(left -> Math.max(0, left - 1)) == 0;
+            List<IpAddress> outsiders = settled ? outsiders() : List.of();
+            resting = settled && outsiders.isEmpty();
+            if (settled && now - reportedNanos < TimeUnit.MILLISECONDS.toNanos(SETTLED_MILLIS)) {
+                stopViewConsistencyChecker();
+                outsiders.forEach(PartitionMerger.this::report);
+            } else {
+                reportedNanos = now;
+                sendInfo();
+            }
         }
 
         @Override
         public long nextInterval() {
-            return info_sender.nextInterval();
+            return resting && unsettledReports.get() == 0 ? SETTLED_MILLIS : info_sender.nextInterval();
         }
     }
 }

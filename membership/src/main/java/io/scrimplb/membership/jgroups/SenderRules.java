@@ -56,6 +56,11 @@ final class SenderRules implements NettyTransport.Gate {
         whenConnected.accept(peer);
     }
 
+    @Override
+    public boolean suspects(RemoteMember peer) {
+        return suspected.test(peer.address());
+    }
+
     long refusedMessages() {
         return refused.sum();
     }

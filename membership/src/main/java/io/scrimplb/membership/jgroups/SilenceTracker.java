@@ -1,27 +1,32 @@
 package io.scrimplb.membership.jgroups;
 
-import java.util.ArrayList;
 import java.util.Collection;
-import java.util.List;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.ToLongFunction;
 
 /**
  * Measures how long other members were silent. Time in which this process was paused does not count: after a long pause
- * everybody seems silent, and nobody is. {@link #received} is thread-safe, {@link #findSilent} is for one thread.
+ * everybody seems silent, and nobody is. {@link #received} is thread-safe, {@link #findQuiet} is for one thread.
  *
  * @param <M> a member
  */
 final class SilenceTracker<M> {
     private static final class Silence {
         private volatile boolean broken = true;
-        /** Only for the thread of {@link #findSilent}. */
+
+        // Only for the thread of findQuiet.
         private long nanos;
+        private long askedAtNanos;
     }
 
-    /** Between two checks, at most this fraction of the timeout counts. Normally they are a tenth of it apart. */
-    private static final int MAX_STEP = 5;
+    private static final long NOT_ASKED = -1;
+
+    /** At most this much of the time between two checks counts. */
+    private static final long MAX_STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
     private final Map<M, Silence> silences = new ConcurrentHashMap<>();
     private long checkedNanos;
@@ -34,29 +39,37 @@ final class SilenceTracker<M> {
     }
 
     /**
-     * Finds the members that were silent for the timeout or longer.
+     * Finds the members to ask for a heartbeat. Call it twice a second.
      *
-     * @param watched members that should send heartbeats. Silence begins now for new ones, and is forgotten for others
+     * @param watched silence begins now for new ones, and is forgotten for others
+     * @param quietMillis how long a member may be silent before it is asked
+     * @return for each of them, how long it has been asked in vain, ms
      */
-    List<M> findSilent(Collection<M> watched, long timeoutMillis, long nowNanos) {
-        long timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
-        long passed = Math.min(nowNanos - checkedNanos, timeoutNanos / MAX_STEP);
+    Map<M, Long> findQuiet(Collection<M> watched, ToLongFunction<M> quietMillis, long nowNanos) {
+        long passed = Math.min(nowNanos - checkedNanos, MAX_STEP_NANOS);
         checkedNanos = nowNanos;
-        silences.keySet().retainAll(watched);
-        List<M> silent = new ArrayList<>();
+        Map<M, Long> quiet = new HashMap<>();
         for (M member : watched) {
             Silence silence = silences.computeIfAbsent(member, m -> new Silence());
             if (silence.broken) {
                 silence.broken = false;
                 silence.nanos = 0;
+                silence.askedAtNanos = NOT_ASKED;
             } else {
                 silence.nanos += passed;
-                if (silence.nanos >= timeoutNanos) {
-                    silent.add(member);
-                }
+            }
+            if (silence.askedAtNanos == NOT_ASKED
+                    && silence.nanos >= TimeUnit.MILLISECONDS.toNanos(quietMillis.applyAsLong(member))) {
+                silence.askedAtNanos = silence.nanos;
+            }
+            if (silence.askedAtNanos != NOT_ASKED) {
+                quiet.put(member, TimeUnit.NANOSECONDS.toMillis(silence.nanos - silence.askedAtNanos));
             }
         }
-        return silent;
+        if (silences.size() > watched.size()) {
+            silences.keySet().retainAll(new HashSet<>(watched));
+        }
+        return quiet;
     }
 
     Map<M, ?> watched() {

@@ -13,15 +13,12 @@ import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * All connections of this member: those that are being opened, the open ones, and the addresses that it dials. Each
  * connection reports here what becomes of it. On the event loop, unless a method says otherwise.
  */
 final class Connections {
-    private static final Logger LOG = LoggerFactory.getLogger(Connections.class);
 
     /** Incoming connections that are not open yet. */
     private static final int MAX_NEWCOMERS = 256;
@@ -114,7 +111,7 @@ final class Connections {
         return open.all();
     }
 
-    /** The advertised address of a member of the view; null for others. */
+    /** The advertised address of a member of the view; null for others. Any thread. */
     @Nullable
     InetSocketAddress addressInView(UUID member) {
         Events to = events;
@@ -236,25 +233,6 @@ final class Connections {
         return all;
     }
 
-    /** The addresses of this host that connections use. */
-    Set<InetAddress> localAddresses() {
-        Set<InetAddress> local = new HashSet<>();
-        for (MemberConnection connection : all()) {
-            InetAddress address = connection.local();
-            if (address != null) {
-                local.add(address);
-            }
-        }
-        return local;
-    }
-
-    List<BlackHoleDetector.Suspect> blackHoleSuspects() {
-        long now = System.nanoTime();
-        return all().stream()
-                .flatMap(connection -> connection.blackHoleSuspect(now).stream())
-                .toList();
-    }
-
     /** Ends the connections that use these addresses of this host, without a goodbye. */
     void abortFrom(Set<InetAddress> local) {
         for (MemberConnection connection : all()) {
@@ -267,24 +245,18 @@ final class Connections {
 
     /** Closes connections that are over a time limit, checks the links, and logs what was refused. Call it regularly. */
     void sweep(LinkMonitor links, Optional<TrustMonitor> trust) {
-        try {
-            long now = System.nanoTime();
-            for (MemberConnection connection : List.copyOf(opening)) {
-                if (connection.overdue(now)) {
-                    connection.abort();
-                } else if (now - connection.createdNanos() > OPEN_NANOS) {
-                    connection.timedOut("it did not introduce itself in time");
-                }
+        long now = System.nanoTime();
+        for (MemberConnection connection : List.copyOf(opening)) {
+            if (connection.overdue(now)) {
+                connection.abort();
+            } else if (now - connection.createdNanos() > OPEN_NANOS) {
+                connection.timedOut("it did not introduce itself in time");
             }
-            open.sweep(now);
-            trust.ifPresent(monitor -> monitor.sweep(now));
-            dials.sweep(now);
-            links.check();
-            refusals.log();
-        } catch (RuntimeException e) {
-            LOG.error("checking the cluster's connections failed; trying again", e);
-        } catch (OutOfMemoryError e) {
-            // There may be memory next time. An exception would end the timer.
         }
+        open.sweep(now);
+        trust.ifPresent(monitor -> monitor.sweep(now));
+        dials.sweep(now);
+        links.check();
+        refusals.log();
     }
 }

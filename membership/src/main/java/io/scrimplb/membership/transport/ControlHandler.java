@@ -149,7 +149,8 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         });
     }
 
-    private void opened(ControlMessage.Self other, Grant grant, @Nullable InetAddress remote) {
+    private void opened(ControlMessage.Self other, int version, Grant grant, @Nullable InetAddress remote) {
+        connection.liveness().version(version);
         VerifiedMember proved = proof;
         connection.opened(
                 RemoteMember.of(other, grant, proved == null ? CredentialRef.NONE : proved.credential(), remote));
@@ -175,8 +176,9 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         handshakes
                 .monitor()
                 .ifPresent(monitor -> monitor.lockedOut.accepted(hello.self().name(), remoteText()));
-        writer.send(channel, policy.welcome(hello.versions(), handshakes.certificateFor(proof)));
-        opened(hello.self(), decision.grant(), connection.remote());
+        ControlMessage.Welcome welcome = policy.welcome(hello.versions(), handshakes.certificateFor(proof));
+        writer.send(channel, welcome);
+        opened(hello.self(), welcome.version(), decision.grant(), connection.remote());
     }
 
     private void lockOut(ControlMessage.Self other, boolean expired) {
@@ -214,6 +216,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         boolean limited = decision.grant().role().isPresent();
         opened(
                 welcome.self(),
+                welcome.version(),
                 decision.grant(),
                 limited && isOfThisHost(connection.remote())
                         ? connection.knownSource(welcome.self().id())

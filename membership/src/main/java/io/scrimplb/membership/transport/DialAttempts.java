@@ -5,6 +5,7 @@ import java.net.InetSocketAddress;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +20,7 @@ final class DialAttempts {
 
     private final Map<InetSocketAddress, Dial> dials = new HashMap<>();
     private final Map<InetSocketAddress, DialResult> results = new ConcurrentHashMap<>();
+    private final Map<InetSocketAddress, UUID> members = new ConcurrentHashMap<>();
 
     /** The attempts to connect to one address, with a pause after each failure. Times are those of {@link System#nanoTime}. */
     static final class Dial {
@@ -73,6 +75,12 @@ final class DialAttempts {
         return results.getOrDefault(address, DialResult.UNKNOWN);
     }
 
+    /** The member that answered at an address last; null if none has. Any thread. */
+    @Nullable
+    UUID memberAt(InetSocketAddress address) {
+        return members.get(address);
+    }
+
     /** The attempts to reach an address; null if too many addresses are remembered already. */
     @Nullable
     Dial to(InetSocketAddress address) {
@@ -110,6 +118,7 @@ final class DialAttempts {
         Dial dial = address == null ? null : dials.get(address);
         if (address != null && dial != null) {
             dial.succeeded();
+            members.put(address, connection.peer().id());
             results.put(address, connection.result());
         }
     }
@@ -130,6 +139,7 @@ final class DialAttempts {
             if (entry.getValue().forgotten(now)) {
                 it.remove();
                 results.remove(entry.getKey());
+                members.remove(entry.getKey());
             }
         }
     }

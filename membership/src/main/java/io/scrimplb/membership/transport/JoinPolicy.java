@@ -50,7 +50,7 @@ final class JoinPolicy {
      * @param theirs what its program supports
      * @param certificate see {@link ControlMessage.Welcome}
      */
-    ControlMessage welcome(ProtocolVersions theirs, byte @Nullable [] certificate) {
+    ControlMessage.Welcome welcome(ProtocolVersions theirs, byte @Nullable [] certificate) {
         return new ControlMessage.Welcome(versions.common(theirs), self, certificate);
     }
 

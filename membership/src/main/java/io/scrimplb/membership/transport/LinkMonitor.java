@@ -71,6 +71,12 @@ final class LinkMonitor {
      */
     private static final long NEVER_LINKED_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** Silence after which a member is asked for a heartbeat, ms. The load balancers depend on each other for every change. */
+    private static final long QUIET_LOAD_BALANCERS_MILLIS = 1_000;
+
+    /** The same to or from a backend. A load balancer avoids its endpoints as soon as requests fail or stall, and needs no heartbeat for that. */
+    private static final long QUIET_BACKEND_MILLIS = 3_000;
+
     /** The search for a relay to one member. */
     private static final class Search {
         private final long beganNanos;
@@ -125,6 +131,27 @@ final class LinkMonitor {
         timeoutNanos = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
     }
 
+    /** See {@link MemberNetwork#quietMillis}. */
+    long quietMillis(UUID member) {
+        MemberConnection connection = connections.with(member);
+        if (connection == null) {
+            return MemberNetwork.SWEEP_MILLIS;
+        }
+        if (connection.liveness().needsSteadyHeartbeats()) {
+            return 0;
+        }
+        return own == Role.LOAD_BALANCER && MemberAddress.isLoadBalancer(member)
+                ? QUIET_LOAD_BALANCERS_MILLIS
+                : QUIET_BACKEND_MILLIS;
+    }
+
+    /** Silence after which a connection gets a ping. A member of the view is asked for a heartbeat one check earlier. */
+    private long pingAfterNanos(MemberConnection connection) {
+        return connection.liveness().needsSteadyHeartbeats() || !connections.isViewed(connection.peer())
+                ? quietNanos
+                : TimeUnit.MILLISECONDS.toNanos(quietMillis(connection.peer().id()) + MemberNetwork.SWEEP_MILLIS);
+    }
+
     /** Members of the view that this one reaches only through a relay. Any thread. */
     List<BrokenLink> brokenLinks() {
         return broken;
@@ -168,6 +195,9 @@ final class LinkMonitor {
         }
         broken = List.copyOf(relayed);
         linked.removeIf(member -> connections.with(member) == null && !searches.containsKey(member));
+        if (searches.isEmpty()) {
+            return;
+        }
         searches.entrySet().removeIf(search -> isOver(search.getKey(), search.getValue(), now));
         Map.copyOf(searches).forEach((member, search) -> advance(member, search, now));
         if (searches.values().stream().anyMatch(search -> search.isNew(now))) {
@@ -193,7 +223,7 @@ final class LinkMonitor {
             return;
         }
         boolean quiet =
-                connection.writtenSinceRead() && now - connection.liveness().readNanos() > quietNanos;
+                connection.writtenSinceRead() && now - connection.liveness().readNanos() > pingAfterNanos(connection);
         if (quiet || (used != null && used.relayed())) {
             connection.ping(now);
         }

@@ -23,6 +23,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import org.jgroups.Address;
 import org.jgroups.util.ExtendedUUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +36,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class MemberNetwork implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(MemberNetwork.class);
-    private static final long SWEEP_MILLIS = 500;
+    /** The only timer of an idle member's network. */
+    static final long SWEEP_MILLIS = 500;
+
     private static final long CLOSE_MILLIS = 250;
     /** Time for the event loop to end, ms. {@link #close} does not wait for all of it. */
     private static final long LOOP_END_MILLIS = 5_000;
@@ -53,6 +56,7 @@ public final class MemberNetwork implements AutoCloseable {
     private final @Nullable Tunnels tunnels;
     private final NetworkWatch watch;
     private final LongAdder unsent = new LongAdder();
+    private volatile Runnable afterSweep = () -> {};
 
     private MemberNetwork(
             MembershipSpec spec, @Nullable Credentials credentials, ProtocolVersions versions, ClusterEventLoops group)
@@ -82,12 +86,41 @@ public final class MemberNetwork implements AutoCloseable {
         connections.attachRelays(links.relays());
         // Not earlier: a connection needs everything above.
         server.config().setAutoRead(true);
-        loop.scheduleWithFixedDelay(
-                () -> connections.sweep(links, handshakes.monitor()),
-                SWEEP_MILLIS,
-                SWEEP_MILLIS,
-                TimeUnit.MILLISECONDS);
-        this.watch = NetworkWatch.start(loop, connections, listenAddresses(spec));
+        this.watch = new NetworkWatch(loop, connections, listenAddresses(spec));
+        loop.scheduleWithFixedDelay(this::sweep, SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void sweep() {
+        try {
+            connections.sweep(links, handshakes.monitor());
+            afterSweep.run();
+            watch.sweep();
+        } catch (RuntimeException e) {
+            LOG.error("checking the cluster's connections failed; trying again", e);
+        } catch (OutOfMemoryError e) {
+            // There may be memory next time. An exception would end the timer.
+        }
+    }
+
+    /** Sets a task that the event loop runs twice a second. It must not block. */
+    public void onSweep(Runnable task) {
+        afterSweep = task;
+    }
+
+    /**
+     * How long a member may be silent before it is asked for a heartbeat, ms; 0 if it runs an older version, which needs one at every sweep. On the event loop.
+     */
+    public long quietMillis(Address member) {
+        return member instanceof org.jgroups.util.UUID id
+                ? links.quietMillis(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()))
+                : 0;
+    }
+
+    /** Whether an address has led to this member or to one of the view, which may advertise another address. */
+    public boolean leadsIntoView(InetSocketAddress at) {
+        UUID member = connections.dials().memberAt(at);
+        return dialResult(at).outcome() == DialResult.Outcome.ITSELF
+                || (member != null && connections.addressInView(member) != null);
     }
 
     /**

@@ -18,6 +18,7 @@ import org.jgroups.Message;
 import org.jgroups.PhysicalAddress;
 import org.jgroups.View;
 import org.jgroups.conf.ClassConfigurator;
+import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.protocols.TCP;
 import org.jgroups.protocols.TP;
 import org.jgroups.protocols.UNICAST3;
@@ -39,6 +40,9 @@ public final class NettyTransport extends TP {
         /** Whether the sender may send this message. Called on the event loop; must not block. */
         boolean accepts(RemoteMember from, Message message);
 
+        /** Whether a member is suspected now. Called on the event loop; must not block. */
+        boolean suspects(RemoteMember member);
+
         /** A view was installed. */
         void viewChanged(View view);
 
@@ -48,6 +52,11 @@ public final class NettyTransport extends TP {
 
     /** Time to process the last messages of a member that is gone, ms. */
     private static final long FORGET_MILLIS = 2_000;
+
+    /** JGroups reads its coarse clock only for limits of minutes. */
+    private static final long CLOCK_MILLIS = 10_000;
+
+    private static final short HEARTBEAT_ID = ClassConfigurator.getProtocolId(FD_ALL3.class);
 
     private final MemberNetwork network;
     private final Gate gate;
@@ -61,6 +70,7 @@ public final class NettyTransport extends TP {
         this.gate = gate;
         setId(ClassConfigurator.getProtocolId(TCP.class));
         setBundler(new MessageCodec.Writer());
+        time_service_interval = CLOCK_MILLIS;
         bind_port = network.advertised().getPort();
         bind_addr = network.advertised().getAddress();
     }
@@ -221,6 +231,14 @@ public final class NettyTransport extends TP {
             if (!gate.accepts(from, message)) {
                 return;
             }
+            if (message.getNumHeaders() == 1
+                    && message.getHeader(HEARTBEAT_ID) != null
+                    && !message.hasPayload()
+                    && !gate.suspects(from)) {
+                // A heartbeat takes less time than waking another thread for it. The end of a suspicion takes locks.
+                up_prot.up(message);
+                return;
+            }
             int bytes = SafeMessages.payloadBytes(message);
             if (!budget.enter(from.id(), from.restricted(), bytes)) {
                 overflowed.increment();
@@ -228,8 +246,7 @@ public final class NettyTransport extends TP {
             }
             boolean urgent = message.isFlagSet(Message.Flag.OOB);
             if (urgent && !budget.enterUrgent(from.id())) {
-                // Otherwise a flood from one sender would take all threads, and the heartbeats of
-                // the others would find none.
+                // Otherwise a flood from one sender would take all threads.
                 message.clearFlag(Message.Flag.OOB);
                 urgent = false;
             }

@@ -3,14 +3,14 @@ package io.scrimplb.membership.transport;
 import io.netty.channel.EventLoop;
 import io.scrimplb.seed.address.HostAddresses;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
@@ -18,14 +18,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks once a second for network faults that no connection reports: this host has lost an address, or a path drops
+ * Checks for network faults that no connection reports: this host has lost an address, or a path drops
  * big packets. Has a thread of its own, because these checks are slow on a host with many interfaces or connections.
  */
 final class NetworkWatch implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NetworkWatch.class);
 
-    /** Leaves enough time to reconnect before the others suspect this member. */
-    private static final long INTERVAL_MILLIS = 1_000;
+    /** Sweeps between two checks while nothing points to a fault. */
+    private static final int CALM_SWEEPS = 4;
 
     private final EventLoop loop;
     private final Connections connections;
@@ -33,17 +33,25 @@ final class NetworkWatch implements AutoCloseable {
     private final LostAddresses listening = new LostAddresses(HostAddresses::has);
     private final Set<InetAddress> listenAddresses;
     private final BlackHoleDetector blackHoles = new BlackHoleDetector();
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
+    private final AtomicBoolean checking = new AtomicBoolean();
+    private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
         Thread created = new Thread(task, "scrimp-paths");
         created.setDaemon(true);
         return created;
     });
     private volatile Consumer<String> trouble = message -> {};
 
-    private NetworkWatch(EventLoop loop, Connections connections, Set<InetAddress> listenAddresses) {
+    // Only for the event loop.
+    private Set<InetAddress> checked = Set.of();
+    private int sweeps;
+
+    /** @param listenAddresses addresses of the cluster port that others need to reach; empty if it listens on all */
+    NetworkWatch(EventLoop loop, Connections connections, Set<InetAddress> listenAddresses) {
         this.loop = loop;
         this.connections = connections;
         this.listenAddresses = listenAddresses;
+        // Now: the loss of an address before the first check would go unnoticed.
+        listening.check(listenAddresses);
     }
 
     /**
@@ -81,17 +89,30 @@ final class NetworkWatch implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts to check.
-     *
-     * @param listenAddresses addresses of the cluster port that others need to reach; empty if it listens on all
-     */
-    static NetworkWatch start(EventLoop loop, Connections connections, Set<InetAddress> listenAddresses) {
-        NetworkWatch watch = new NetworkWatch(loop, connections, listenAddresses);
-        // Now: the loss of an address before the first check would go unnoticed.
-        watch.listening.check(listenAddresses);
-        watch.thread.scheduleWithFixedDelay(watch::check, INTERVAL_MILLIS, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
-        return watch;
+    /** Begins a check if one is due. An unanswered ping makes it due, which leaves time to reconnect before the others suspect this member. On the event loop. */
+    void sweep() {
+        long now = System.nanoTime();
+        Set<InetAddress> used = new HashSet<>();
+        List<BlackHoleDetector.Suspect> suspects = new ArrayList<>();
+        boolean due = ++sweeps >= CALM_SWEEPS;
+        for (MemberConnection connection : connections.all()) {
+            InetAddress address = connection.local();
+            if (address != null) {
+                used.add(address);
+            }
+            connection.blackHoleSuspect(now).ifPresent(suspects::add);
+            due |= connection.liveness().silentSincePing();
+        }
+        due |= !used.equals(checked) || (!suspects.isEmpty() && sweeps > 1);
+        if (due && checking.compareAndSet(false, true)) {
+            sweeps = 0;
+            checked = used;
+            try {
+                thread.execute(() -> check(used, suspects));
+            } catch (RejectedExecutionException | OutOfMemoryError e) {
+                checking.set(false);
+            }
+        }
     }
 
     /** Sets who gets the messages for the operator. */
@@ -99,10 +120,9 @@ final class NetworkWatch implements AutoCloseable {
         trouble = next;
     }
 
-    private void check() {
+    private void check(Set<InetAddress> used, List<BlackHoleDetector.Suspect> suspects) {
         try {
-            Set<InetAddress> lost =
-                    connected.check(loop.submit(connections::localAddresses).get());
+            Set<InetAddress> lost = connected.check(used);
             if (!lost.isEmpty()) {
                 String addresses =
                         lost.stream().map(InetAddress::getHostAddress).sorted().collect(Collectors.joining(", "));
@@ -114,17 +134,16 @@ final class NetworkWatch implements AutoCloseable {
                         + ", where the cluster's port listens, so nobody can join here: restore the address. If"
                         + " this load balancer does not move to another one by itself, restart it");
             }
-            List<BlackHoleDetector.Suspect> suspects =
-                    loop.submit(connections::blackHoleSuspects).get();
+
             blackHoles.check(suspects).forEach(this::report);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        } catch (ExecutionException | RejectedExecutionException e) {
+        } catch (RejectedExecutionException e) {
             LOG.debug("the network is not checked", e);
         } catch (RuntimeException e) {
             LOG.error("checking the network failed; trying again", e);
         } catch (OutOfMemoryError e) {
-            // There may be memory next time. An exception would end the timer.
+            // There may be memory next time.
+        } finally {
+            checking.set(false);
         }
     }
 

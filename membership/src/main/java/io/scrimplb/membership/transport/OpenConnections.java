@@ -118,7 +118,9 @@ final class OpenConnections {
     }
 
     List<MemberConnection> all() {
-        return open.values().stream().flatMap(List::stream).toList();
+        List<MemberConnection> all = new ArrayList<>();
+        open.values().forEach(all::addAll);
+        return all;
     }
 
     /** Closes connections that are over a time limit. */

@@ -3,67 +3,74 @@ package io.scrimplb.membership.jgroups;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class SilenceTrackerTest {
-    private static final long TIMEOUT = 2_500;
     private final SilenceTracker<String> silences = new SilenceTracker<>();
+    private long quietMillis = 3_000;
+
     /** {@link System#nanoTime} may start at any value, even shortly before an overflow. */
     private long now = Long.MAX_VALUE - TimeUnit.SECONDS.toNanos(1);
 
     @Test
-    void memberIsSilentExactlyAfterTheTimeout() {
-        look(250, "a");
-        for (int i = 1; i < 10; i++) {
-            assertThat(look(250, "a")).as("after %d ms", i * 250).isEmpty();
-        }
-        assertThat(look(250, "a")).containsExactly("a");
-        assertThat(look(250, "a")).as("and still").containsExactly("a");
+    void memberIsAskedFromTheEndOfTheQuietTimeUntilItAnswers() {
+        assertThat(look(6, "a")).isEmpty();
+        assertThat(look(1, "a")).isEqualTo(Map.of("a", 0L));
+        assertThat(look(4, "a")).isEqualTo(Map.of("a", 2_000L));
+
+        silences.received("a");
+        assertThat(look(6, "a")).isEmpty();
     }
 
     @Test
-    void anyMessageEndsTheSilence() {
-        look(250, "a", "b");
+    void memberThatSendsAnythingIsNeverAsked() {
         for (int i = 0; i < 40; i++) {
             silences.received("a");
-            assertThat(look(250, "a", "b")).doesNotContain("a");
+            assertThat(look(1, "a", "b")).doesNotContainKey("a");
         }
-        assertThat(look(250, "a", "b")).containsExactly("b");
-        silences.received("b");
-        assertThat(look(250, "a", "b")).isEmpty();
+        assertThat(look(1, "a", "b")).containsOnlyKeys("b");
+    }
+
+    @Test
+    void memberWithoutAQuietTimeIsAskedAlways() {
+        quietMillis = 0;
+        look(1, "a");
+        silences.received("a");
+
+        assertThat(look(1, "a")).isEqualTo(Map.of("a", 0L));
+    }
+
+    @Test
+    void silenceBeforeTheFirstQuestionDoesNotCountWhenTheQuietTimeShrinks() {
+        look(6, "a");
+        quietMillis = 500;
+
+        assertThat(look(1, "a")).isEqualTo(Map.of("a", 0L));
     }
 
     @Test
     void pauseOfThisProcessDoesNotCount() {
-        look(250, "a");
-        // The longest normal interval.
-        look(250, "a");
-        look(250, "a");
+        look(7, "a");
+        now += TimeUnit.MINUTES.toNanos(1);
 
-        assertThat(look(60_000, "a")).isEmpty();
-        assertThat(look(250, "a")).isEmpty();
-        silences.received("a");
-        assertThat(look(250, "a")).isEmpty();
+        assertThat(look(1, "a")).isEqualTo(Map.of("a", 500L));
     }
 
     @Test
     void silenceOfANewMemberBeginsWhenItIsFirstWatched() {
-        for (int i = 0; i < 20; i++) {
-            look(250, "a");
-        }
+        look(20, "a");
 
-        assertThat(look(250, "a", "new")).containsExactly("a");
+        assertThat(look(1, "a", "new")).containsOnlyKeys("a");
     }
 
     @Test
     void silenceBeginsAgainAfterAMemberWasNotWatched() {
-        for (int i = 0; i < 20; i++) {
-            look(250, "a");
-        }
-        look(250, "b");
+        look(20, "a");
+        look(1, "b");
 
-        assertThat(look(250, "a", "b")).isEmpty();
+        assertThat(look(1, "a", "b")).isEmpty();
     }
 
     @Test
@@ -73,8 +80,13 @@ class SilenceTrackerTest {
         assertThat(silences.watched()).isEmpty();
     }
 
-    private List<String> look(long afterMillis, String... watched) {
-        now += TimeUnit.MILLISECONDS.toNanos(afterMillis);
-        return silences.findSilent(List.of(watched), TIMEOUT, now);
+    /** Checks every half second, and returns the last result. */
+    private Map<String, Long> look(int times, String... watched) {
+        Map<String, Long> quiet = Map.of();
+        for (int i = 0; i < times; i++) {
+            now += TimeUnit.MILLISECONDS.toNanos(500);
+            quiet = silences.findQuiet(List.of(watched), member -> quietMillis, now);
+        }
+        return quiet;
     }
 }

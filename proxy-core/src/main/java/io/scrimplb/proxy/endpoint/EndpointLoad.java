@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  * @param reportedNanos when it was reported, as {@link System#nanoTime()}
  */
 public record EndpointLoad(double cpu, int cores, double memory, long memoryBytes, long reportedNanos) {
-    /** Age at which a report is not used any more. Members repeat it every 10 s at least. */
+    /** Age at which a report is not used any more. Members repeat it every 25 s at least. */
     static final long LIFE_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /**

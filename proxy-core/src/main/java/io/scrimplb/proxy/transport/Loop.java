@@ -43,6 +43,10 @@ public final class Loop {
     private @Nullable DatagramIo datagrams;
     private Sweepable[] swept = new Sweepable[64];
     private int sweptCount;
+
+    /** Whether a sweep is planned. A loop with nothing to sweep has no timer. */
+    private boolean sweeping;
+
     private long nowNanos = System.nanoTime();
     private long failureLoggedNanos = nowNanos - LOG_INTERVAL_NANOS;
 
@@ -65,8 +69,10 @@ public final class Loop {
 
     void start() {
         memory.budget().register(memory);
-        executor.scheduleWithFixedDelay(
-                () -> sweepAfterPoll(MAX_POLLS), SWEEP_MILLIS, SWEEP_MILLIS, TimeUnit.MILLISECONDS);
+    }
+
+    private void planSweep() {
+        var unused = executor.schedule(() -> sweepAfterPoll(MAX_POLLS), SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Releases the buffers after the thread has ended. */
@@ -125,7 +131,7 @@ public final class Loop {
      * every timestamp of a request would cost more than parsing the request.
      */
     public long now() {
-        return nowNanos;
+        return sweeping ? nowNanos : System.nanoTime();
     }
 
     /** Index of this loop, from 0, and of its counters. */
@@ -179,6 +185,11 @@ public final class Loop {
 
     /** Adds an object to the sweep. */
     public void addToSweep(Sweepable one) {
+        if (!sweeping) {
+            planSweep();
+            sweeping = true;
+            tick();
+        }
         if (sweptCount == swept.length) {
             swept = Arrays.copyOf(swept, sweptCount * 2);
         }
@@ -275,8 +286,18 @@ public final class Loop {
             long now = tick();
             forEachSweepable(one -> one.sweep(now));
             memory.audit(now);
+        } catch (RuntimeException e) {
+            unexpectedFailure(e);
         } catch (Error e) {
             FailFastLoops.escalate(e);
+        }
+        sweeping = sweptCount > 0 || !memory.isAtRest();
+        if (sweeping) {
+            try {
+                planSweep();
+            } catch (Error e) {
+                FailFastLoops.escalate(e);
+            }
         }
     }
 }

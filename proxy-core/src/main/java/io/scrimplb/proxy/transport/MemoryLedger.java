@@ -152,6 +152,11 @@ public final class MemoryLedger {
         }
     }
 
+    /** Whether no later audit has anything to undo. */
+    boolean isAtRest() {
+        return !scarce && throttled.isEmpty();
+    }
+
     /** Counts what is held, and evicts if that is too much. */
     void audit(long nowNanos) {
         auditing = true;

@@ -30,6 +30,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     /** Connections to close for a {@link BlockedWorkerDetector} between two sweeps, 100 a second. Bounds the cost of a wrong guess. */
     private static final int MAX_UNWANTED = 25;
 
+    private final Loop loop;
     private final Map<EndpointState, ArrayDeque<C>> pools = new IdentityHashMap<>();
     private int idleCount;
     private int unwanted;
@@ -54,9 +55,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         void idleSinceNanos(long nanos);
     }
 
-    /** Call on the loop. */
     public ConnectionPools(Loop loop) {
-        loop.addToSweep(this);
+        this.loop = loop;
     }
 
     /**
@@ -88,6 +88,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         if (pool == null) {
             pool = new ArrayDeque<>();
             pools.put(endpoint, pool);
+            if (sweepIndex == NOT_SWEPT) {
+                loop.addToSweep(this);
+            }
         }
         if (pool.size() >= MAX_IDLE
                 || idleCount >= MAX_IDLE_PER_LOOP
@@ -135,6 +138,10 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             }
             return retired;
         });
+        if (idleCount == 0) {
+            pools.clear();
+            loop.removeFromSweep(this);
+        }
     }
 
     @Override

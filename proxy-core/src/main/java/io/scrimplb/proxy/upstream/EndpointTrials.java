@@ -25,6 +25,7 @@ public final class EndpointTrials {
 
     private final Map<EndpointState, Case> ejected = new ConcurrentHashMap<>();
     private final Queue<Case> open = new ConcurrentLinkedQueue<>();
+    private volatile Runnable added = () -> {};
     private volatile Runnable versionEjected = () -> {};
     private volatile Consumer<Endpoint> sleeperWanted = endpoint -> {};
 
@@ -44,7 +45,7 @@ public final class EndpointTrials {
         }
         if (outcome == Outcome.RESET) {
             if (hasOthers(upstream) && health.stall().reset(nowNanos)) {
-                open.add(new Case(upstream, endpoint, EjectionReason.SILENT));
+                examine(new Case(upstream, endpoint, EjectionReason.SILENT));
             }
         } else if (outcome != Outcome.TIMEOUT && health.ejection().ended(outcome, nowNanos)) {
             eject(upstream, endpoint);
@@ -58,7 +59,7 @@ public final class EndpointTrials {
                 && state.health()
                         .stall()
                         .waiting(waitedNanos, state.responseTime().nanos(nowNanos), nowNanos)) {
-            open.add(new Case(upstream, endpoint, EjectionReason.SILENT));
+            examine(new Case(upstream, endpoint, EjectionReason.SILENT));
         }
     }
 
@@ -82,9 +83,24 @@ public final class EndpointTrials {
             }
             long responses = endpoint.state().counters().responses();
             if (health.errors().add(client, responses, nowNanos)) {
-                open.add(new Case(upstream, endpoint, EjectionReason.ERRORS));
+                examine(new Case(upstream, endpoint, EjectionReason.ERRORS));
             }
         }
+    }
+
+    private void examine(Case one) {
+        open.add(one);
+        added.run();
+    }
+
+    /** @param listener runs on any thread when there is an endpoint to look at; must not block */
+    public void onCase(Runnable listener) {
+        added = listener;
+    }
+
+    /** Whether there is no endpoint to look at. */
+    public boolean isEmpty() {
+        return open.isEmpty() && ejected.isEmpty();
     }
 
     /** A single endpoint gets all requests, whatever its answers are. */
@@ -95,6 +111,7 @@ public final class EndpointTrials {
     /** Adds an endpoint that was put aside. */
     public void eject(Upstream upstream, Endpoint endpoint) {
         ejected.put(endpoint.state(), new Case(upstream, endpoint, EjectionReason.UNREACHABLE));
+        added.run();
         if (!endpoint.version().isEmpty()) {
             versionEjected.run();
         }

@@ -15,12 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches the address of this host on its own thread. It asks the system once a second, which takes less than a
- * thousandth of a core and needs no native code like netlink.
+ * Watches the address of this host on its own thread. It asks the system regularly, which needs no native code like netlink.
  */
 public final class AddressWatcher implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(AddressWatcher.class);
     private static final Duration INTERVAL = Duration.ofSeconds(1);
+
+    /** While all is well. A member that loses its address loses its connections too, and calls {@link #checkSoon} then. */
+    private static final Duration CALM_INTERVAL = Duration.ofSeconds(10);
 
     private final AdvertisedAddress own;
     private final BooleanSupplier needed;
@@ -30,6 +32,9 @@ public final class AddressWatcher implements AutoCloseable {
 
     private final Worker worker = Worker.named("own-address");
     private volatile @Nullable Problem problem;
+
+    /** Only for the worker. */
+    private Worker.Scheduled next = Worker.Scheduled.NONE;
 
     private AddressWatcher(AdvertisedAddress own, BooleanSupplier needed, Consumer<InetAddress> moved, boolean judges) {
         this.own = own;
@@ -58,7 +63,7 @@ public final class AddressWatcher implements AutoCloseable {
     }
 
     private AddressWatcher start() {
-        worker.every(Duration.ZERO, INTERVAL, this::check);
+        worker.execute(this::check);
         return this;
     }
 
@@ -73,17 +78,26 @@ public final class AddressWatcher implements AutoCloseable {
     }
 
     private void check() {
+        next.cancel();
+        try {
+            look();
+        } finally {
+            next = worker.after(judges && own.isSettled() ? CALM_INTERVAL : INTERVAL, this::check);
+        }
+    }
+
+    private void look() {
         if (!needed.getAsBoolean()) {
             return;
         }
         InetAddress before = own.current();
-        Optional<InetAddress> next = own.update(System.nanoTime());
-        if (next.isPresent()) {
+        Optional<InetAddress> found = own.update(System.nanoTime());
+        if (found.isPresent()) {
             log.info(
                     "the address of this host changed to {}; it was {}",
-                    next.get().getHostAddress(),
+                    found.get().getHostAddress(),
                     before.getHostAddress());
-            moved.accept(next.get());
+            moved.accept(found.get());
         }
         if (judges) {
             judge();

@@ -54,6 +54,11 @@ public final class AdvertisedAddress {
         return current;
     }
 
+    /** Whether the host had the address at the last look, and no better one is expected. */
+    boolean isSettled() {
+        return settled && goneNanos == 0;
+    }
+
     /** Whether no other host can use the current address. */
     boolean unreachable() {
         return !usable.test(current);

@@ -19,13 +19,10 @@ import org.jspecify.annotations.Nullable;
 public final class FleetMonitor implements Feature {
     private static final Duration INTERVAL = Duration.ofSeconds(1);
 
-    /** Between two polls while no client sends anything and no route changes. */
-    private static final Duration IDLE_INTERVAL = Duration.ofSeconds(8);
-
     /** With thousands of applications a poll takes longer, and the next one comes later. So they never take more than 1 % of a core. */
     private static final int PAUSE_FACTOR = 100;
 
-    /** One poll that was held up must not silence the events. */
+    /** Between two polls while no client sends anything and no route changes. Also the most after a poll that was held up. */
     private static final Duration LONGEST_PAUSE = Duration.ofSeconds(20);
 
     private final Supplier<AdminStatus> status;
@@ -110,9 +107,7 @@ public final class FleetMonitor implements Feature {
     private void poll() {
         long start = System.nanoTime();
         long present = activity.getAsLong();
-        long pause = changing || present != polledActivity
-                ? PAUSE_FACTOR * pollNanos
-                : Math.max(IDLE_INTERVAL.toNanos(), IDLE_INTERVAL.toSeconds() * PAUSE_FACTOR * pollNanos);
+        long pause = changing || present != polledActivity ? PAUSE_FACTOR * pollNanos : LONGEST_PAUSE.toNanos();
         if (last == null ? !settled.getAsBoolean() : start - polledAtNanos < Math.min(pause, LONGEST_PAUSE.toNanos())) {
             return;
         }

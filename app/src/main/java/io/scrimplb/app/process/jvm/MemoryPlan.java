@@ -106,6 +106,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:MaxDirectMemorySize=" + bufferBytes / MB + "m",
                 "-XX:TieredStopAtLevel=" + (optimizing ? 4 : 1),
                 "-XX:TrimNativeHeapInterval=5000",
+                // Without these, two threads of an idle JVM wake five times a second.
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:AsyncDeflationInterval=10000",
+                "-XX:GuaranteedSafepointInterval=10000",
                 "-XX:-UsePerfData"));
         if (youngBytes > 0) {
             options.add("-Xmn" + youngBytes / MB + "m");

@@ -90,6 +90,11 @@ final class ThreadHeartbeat implements Runnable {
         return missed;
     }
 
+    /** Whether the thread has run the last task. */
+    boolean answered() {
+        return state == State.ANSWERED;
+    }
+
     /** Whether the thread had no memory for a request. */
     boolean starved() {
         return state == State.STARVED;

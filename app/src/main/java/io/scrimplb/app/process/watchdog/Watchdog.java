@@ -37,6 +37,9 @@ public final class Watchdog implements AutoCloseable {
      */
     static final int STUCK_CHECKS = 120;
 
+    /** While all threads answer and memory is plentiful, only one of so many checks takes place. Each one wakes all threads. */
+    private static final int CALM_CHECKS = 10;
+
     private static final String LOGGING = "org.slf4j.";
 
     private static final Logger log = LoggerFactory.getLogger(Watchdog.class);
@@ -84,8 +87,22 @@ public final class Watchdog implements AutoCloseable {
     private void run() {
         while (!closed) {
             LockSupport.parkNanos(PERIOD_NANOS);
+            if (isCalm()) {
+                LockSupport.parkNanos((CALM_CHECKS - 1) * PERIOD_NANOS);
+            }
             check();
         }
+    }
+
+    /** Allocates nothing. */
+    private boolean isCalm() {
+        for (int i = 0; i < threads.size(); i++) {
+            if (!threads.get(i).answered()) {
+                return false;
+            }
+        }
+        Runtime heap = Runtime.getRuntime();
+        return heap.totalMemory() - heap.freeMemory() < heap.maxMemory() / 4 * 3;
     }
 
     /** Checks each thread once. */

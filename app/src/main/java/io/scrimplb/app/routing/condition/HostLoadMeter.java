@@ -32,12 +32,18 @@ public final class HostLoadMeter {
     /** Time of virtual machines follows. It is contained in the others. */
     private static final int FIELDS = 8;
 
+    /** Below this share of its processors, a host is measured only every fifth second. */
+    private static final double IDLE_CPU = 0.2;
+
+    private static final int IDLE_SKIPS = 4;
+
     private final Path stat;
     private final Path memory;
     private final int cores;
     private final OperatingSystemMXBean system = (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
     private long busyBefore;
     private long allBefore;
+    private int skips;
 
     public HostLoadMeter() {
         this(Path.of("/proc"));
@@ -59,6 +65,17 @@ public final class HostLoadMeter {
         } catch (IOException e) {
             return system.getAvailableProcessors();
         }
+    }
+
+    /** As {@link #measure}, for a caller that comes every second. Measures less often while the host has little to do. */
+    public Optional<HostLoad> measureIfDue() {
+        if (skips > 0) {
+            skips--;
+            return Optional.empty();
+        }
+        Optional<HostLoad> load = measure();
+        skips = load.isPresent() && load.get().cpu() < IDLE_CPU ? IDLE_SKIPS : 0;
+        return load;
     }
 
     /** The load since the last call; empty for the first call. */

@@ -29,7 +29,7 @@ import java.util.function.Predicate;
 /** Keeps the {@link CredentialTable} on disk, and the same on all load balancers. Thread-safe; only {@link #open} and {@link #close} block. */
 public final class CredentialStore implements Feature {
     /** Between two comparisons with the other load balancers, which repair a loss. */
-    static final Duration COMPARE = Duration.ofSeconds(5);
+    static final Duration COMPARE = Duration.ofSeconds(20);
 
     /** The same while this load balancer catches up. After {@link #COMPARE} without an answer, it serves what it has. */
     private static final Duration RETRY = Duration.ofMillis(250);

@@ -252,8 +252,15 @@ final class ChangeCoordinator {
         }
     }
 
+    boolean isBusy() {
+        return !rounds.isEmpty() || !requests.isEmpty();
+    }
+
     /** Repeats what was not answered, and ends what takes too long. */
     void tick(long now) {
+        if (!isBusy()) {
+            return;
+        }
         for (Round round : rounds.values()) {
             if (now >= round.deadline) {
                 round.waiting.clear();

@@ -45,6 +45,7 @@ public final class EmbeddedStore implements ConfigStore {
     private static final long SAVE_SECONDS = 15;
 
     private static final Duration TICK = Duration.ofMillis(500);
+    private static final Duration IDLE_TICK = Duration.ofSeconds(1);
     /** The shortest time between two calls of the listeners for what comes from others, which are often many documents. */
     private static final long PAUSE_MILLIS = 50;
 
@@ -101,7 +102,7 @@ public final class EmbeddedStore implements ConfigStore {
 
     @Override
     public void start() {
-        worker.every(Duration.ZERO, TICK, () -> step(documents::tick));
+        worker.every(Duration.ZERO, () -> documents.isBusy() ? TICK : IDLE_TICK, () -> step(documents::tick));
     }
 
     static StateDirectory directory(StateDirectory state) {

@@ -104,6 +104,11 @@ final class SharedDocuments {
         }
     }
 
+    /** Whether a change waits for an answer, or this load balancer catches up. */
+    boolean isBusy() {
+        return coordination.isBusy() || !isCaughtUp();
+    }
+
     private void sendHello(String id, boolean answer) {
         topic.send(id, new StoreMessage.Hello(table.digest(), answer));
     }

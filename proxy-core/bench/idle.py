@@ -1,0 +1,176 @@
+"""What idle processes cost, and what clients see when a backend of a large cluster dies. Needs root for namespaces."""
+
+import json
+import os
+import re
+import signal
+import statistics
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import origin
+import peers
+import procfs
+import tools
+from failure import Failure
+from process import Process
+from report import _table
+
+_MONTH_SECONDS = 30 * 24 * 3600
+# What is measured, with the goals for the share of a core and the traffic.
+_KINDS = {
+    "load balancer of a cluster of six": ("0.3", "3"),
+    "backend of a cluster of six": ("0.3", "1"),
+    "one process with ten applications": ("0.3", ""),
+    "load balancer of one tunnel": ("0.3", "3"),
+    "backend behind a tunnel": ("0.3", "1"),
+}
+
+
+class _Network:
+    """Machines on one switch. Each is a network namespace whose applications listen on the ports from 8000."""
+
+    def __init__(self, java: str, jar: Path, stack: ExitStack) -> None:
+        if os.geteuid() != 0:
+            raise Failure("idle: needs root, to give each member a network namespace")
+        self.java, self.jar, self._stack = java, jar, stack
+        self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-idle-")))
+        self.file = self.directory / "scrimp.json"
+        self.file.write_text(json.dumps({"load-balancer-config": {"limits": {"memory": "128m"}}}))
+        self.options = {role: peers.packaged_options(java, jar, role, self.file) for role in ("lb", "backend")}
+        self.hosts: dict[int, Process] = {}
+        self._host(0, "ip link add name switch type bridge && ip link set switch up")
+
+    def _host(self, number: int, setup: str) -> None:
+        # Without IPv6, whose router solicitations would count as traffic.
+        script = f"echo 1 >/proc/sys/net/ipv6/conf/default/disable_ipv6; ip link set lo up && {setup} && echo up"
+        host = self.hosts[number] = self._start(["unshare", "-n", "sh", "-c", script + " && exec sleep 1d"], f"net{number}")
+        _until(lambda: host.log.read_text().endswith("up\n"), host)
+
+    def _start(self, command: list[str], name: str, additions: dict[str, str] | None = None) -> Process:
+        process = Process(command, None, self.directory / f"{name}.log", peers.environment(additions or {}))
+        self._stack.callback(_kill, process)
+        return process
+
+    def start(self, number: int, command: list[str], name: str) -> Process:
+        home = self.directory / str(number)
+        return self._start([*self.inside(number), *command], name, {"STATE_DIRECTORY": str(home / "state")})
+
+    def inside(self, number: int) -> list[str]:
+        return ["nsenter", "-n", "-t", str(self.hosts[number].pid)]
+
+    def machine(self, number: int, applications: int) -> None:
+        switch = self.hosts[0].pid
+        self._host(
+            number,
+            f"ip link add eth0 type veth peer name port{number} netns {switch} && ip address add 10.0.0.{number}/24 dev eth0"
+            f" && ip link set eth0 up && ip route add default dev eth0"
+            f" && nsenter -n -t {switch} ip link set port{number} master switch up",
+        )
+        home = self.directory / str(number)
+        (home / "state").mkdir(parents=True, mode=0o700)
+        if applications:
+            ports = " ".join(f"listen {8000 + i};" for i in range(applications))
+            server = f"{origin.temporary_paths(home)} access_log off; server {{ {ports} return 200 ok; }}"
+            (home / "nginx.conf").write_text(f"{origin.nginx_main(home)} events {{}} http {{ {server} }}")
+            self.start(number, [tools.path_of("nginx"), "-e", "stderr", "-c", str(home / "nginx.conf")], f"nginx{number}")
+
+    def member(self, number: int, role: str, applications: int, *flags: str) -> Process:
+        self.machine(number, applications)
+        command = [self.java, *self.options[role], "-jar", str(self.jar), role, "-c", str(self.file), *flags]
+        command += [f"--app=app{number}-{i}={8000 + i},app{number}-{i}.example.com" for i in range(applications)]
+        return self.start(number, command, f"{role}{number}")
+
+    def get(self, number: int, url: str, *flags: str) -> str:
+        """The body of a good answer; empty for anything else."""
+        return _output([*self.inside(number), tools.path_of("curl"), "-sf", "--noproxy", "*", "-m", "5", *flags, url])
+
+    def invitation(self, number: int, role: str) -> str:
+        command = ["env", f"STATE_DIRECTORY={self.directory}/{number}/state", *self.inside(number), self.java]
+        text = _output([*command, "-XX:TieredStopAtLevel=1", "-jar", str(self.jar), "invite", "--role", role])
+        found = re.search(r"scrimp-invite-\S+", text)
+        if not found:
+            raise Failure(f"idle: {self.jar} gave no invitation")
+        return f"--join={found[0]}"
+
+
+def _output(command: list[str]) -> str:
+    return subprocess.run(command, capture_output=True, text=True, timeout=120, check=False).stdout
+
+
+def _kill(process: Process) -> None:
+    if not process.ended():
+        os.killpg(process.pid, signal.SIGKILL)
+    process.stop()
+
+
+def _until(condition: Callable[[], object], process: Process, seconds: float = 180) -> None:
+    end = time.monotonic() + seconds
+    while not condition():
+        if process.ended() or time.monotonic() > end:
+            raise Failure(f"idle: {process.log.stem} did not get ready: {process.last_words()}")
+        time.sleep(0.3)
+
+
+def _sites(net: _Network) -> dict[str, list[Process]]:
+    """Starts the processes of all kinds, and returns when each application answers."""
+    firsts = {1: net.member(1, "lb", 0), 11: net.member(11, "lb", 10), 21: net.member(21, "lb", 0)}
+    for number, first in firsts.items():
+        _until(lambda: net.get(number, "127.0.0.1:9494/healthz"), first)
+    second = net.member(2, "lb", 0, net.invitation(1, "lb"))
+    hidden = net.member(22, "backend", 10, net.invitation(21, "backend"), "--tunnel=on")
+    backends = {n: net.member(n, "backend", 2 + n % 2, net.invitation(1, "backend")) for n in range(3, 7)}
+    ways = [(lb, n, backends[n]) for lb in (1, 2) for n in backends] + [(11, 11, firsts[11]), (21, 22, hidden)]
+    for lb, number, process in ways:
+        _until(lambda: net.get(lb, "127.0.0.1", "-H", f"Host: app{number}-0.example.com"), process)
+    return dict(zip(_KINDS, ([firsts[1], second], [*backends.values()], [firsts[11]], [firsts[21]], [hidden])))
+
+
+def _counters(process: Process) -> tuple[float, ...]:
+    """Seconds, CPU seconds, wake-ups, and bytes in both directions with the headers of Ethernet, IP and TCP."""
+    if process.ended():
+        raise Failure(f"idle: {process.log.stem} has ended: {process.last_words()}")
+    tasks = Path(f"/proc/{process.pid}/task").iterdir()
+    wake_ups = sum(int(procfs.first_line(f"{task}/status", "voluntary_ctxt").partition(":")[2] or 0) for task in tasks)
+    device = procfs.first_line(f"/proc/{process.pid}/net/dev", "  eth0:").split()
+    # The CPU clock of a process, as clock_getcpuclockid(3) names it. It includes threads that have ended.
+    return time.monotonic(), time.clock_gettime(~process.pid << 3 | 2), wake_ups, int(device[1]) + int(device[9])
+
+
+@contextmanager
+def _side_by_side(java: str, jars: dict[str, Path]) -> Iterator[dict[str, dict[str, list[Process]]]]:
+    # The threads outlive the processes, which end with the thread that has started them.
+    with ThreadPoolExecutor(len(jars)) as threads, ExitStack() as stack:
+        started = [threads.submit(lambda jar: _sites(_Network(java, jar, stack)), jar) for jar in jars.values()]
+        for future in started:
+            future.exception()
+        yield dict(zip(jars, (future.result() for future in started)))
+
+
+def _spread(values: list[float], digits: int) -> str:
+    return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f}–{max(values):.{digits}f})"
+
+
+def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: int = 45, seconds: int = 60) -> str:
+    """CPU time, wake-ups and traffic of idle processes. All jars run side by side, and are measured in three periods."""
+    say(f"idle: starting nine processes of each jar; {settle} s to settle, {seconds} s to measure")
+    with _side_by_side(java, jars) as sites:
+        time.sleep(settle)
+        readings = {process: [] for site in sites.values() for kind in site.values() for process in kind}
+        for period in range(4):
+            time.sleep(seconds / 3 if period else 0)
+            for process, values in readings.items():
+                values.append(_counters(process))
+    rows = []
+    for kind, (cpu_goal, traffic_goal) in _KINDS.items():
+        for name, site in sites.items():
+            periods = [pair for process in site[kind] for pair in zip(readings[process], readings[process][1:])]
+            cpu, wake_ups, traffic = ([(b[i] - a[i]) / (b[0] - a[0]) for a, b in periods] for i in (1, 2, 3))
+            cells = [_spread([100 * share for share in cpu], 2), cpu_goal, f"{max(0, statistics.median(wake_ups)):.0f}"]
+            rows.append([kind, name, *cells, _spread([rate * _MONTH_SECONDS / 1e9 for rate in traffic], 2), traffic_goal])
+    return _table(["Idle", "jar", "% of a core", "goal", "wake-ups a second", "GB a month, in and out", "goal"], rows)
