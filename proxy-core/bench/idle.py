@@ -1,5 +1,7 @@
-"""What idle processes cost, and what clients see when a backend of a large cluster dies. Needs root for namespaces."""
+"""What idle processes cost, and what clients see when a backend of 100 members dies. Needs root for namespaces."""
 
+import ctypes
+import http.client
 import json
 import os
 import re
@@ -7,10 +9,11 @@ import signal
 import statistics
 import subprocess
 import tempfile
+import threading
 import time
-from collections.abc import Callable, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor, wait
+from contextlib import ExitStack
 from pathlib import Path
 
 import origin
@@ -35,15 +38,16 @@ _KINDS = {
 class _Network:
     """Machines on one switch. Each is a network namespace whose applications listen on the ports from 8000."""
 
-    def __init__(self, java: str, jar: Path, stack: ExitStack) -> None:
+    def __init__(self, java: str, jar: Path, stack: ExitStack, settings: dict[str, str] | None = None) -> None:
         if os.geteuid() != 0:
             raise Failure("idle: needs root, to give each member a network namespace")
         self.java, self.jar, self._stack = java, jar, stack
         self.directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-idle-")))
         self.file = self.directory / "scrimp.json"
-        self.file.write_text(json.dumps({"load-balancer-config": {"limits": {"memory": "128m"}}}))
+        self.file.write_text(json.dumps({"load-balancer-config": {"limits": {"memory": "128m"}}, **(settings or {})}))
         self.options = {role: peers.packaged_options(java, jar, role, self.file) for role in ("lb", "backend")}
         self.hosts: dict[int, Process] = {}
+        self.applications: dict[int, Process] = {}
         self._host(0, "ip link add name switch type bridge && ip link set switch up")
 
     def _host(self, number: int, setup: str) -> None:
@@ -78,12 +82,14 @@ class _Network:
             ports = " ".join(f"listen {8000 + i};" for i in range(applications))
             server = f"{origin.temporary_paths(home)} access_log off; server {{ {ports} return 200 ok; }}"
             (home / "nginx.conf").write_text(f"{origin.nginx_main(home)} events {{}} http {{ {server} }}")
-            self.start(number, [tools.path_of("nginx"), "-e", "stderr", "-c", str(home / "nginx.conf")], f"nginx{number}")
+            command = [tools.path_of("nginx"), "-e", "stderr", "-c", str(home / "nginx.conf")]
+            self.applications[number] = self.start(number, command, f"nginx{number}")
 
-    def member(self, number: int, role: str, applications: int, *flags: str) -> Process:
+    def member(self, number: int, role: str, applications: int, *flags: str, name: str = "") -> Process:
         self.machine(number, applications)
+        name = name or f"app{number}"
         command = [self.java, *self.options[role], "-jar", str(self.jar), role, "-c", str(self.file), *flags]
-        command += [f"--app=app{number}-{i}={8000 + i},app{number}-{i}.example.com" for i in range(applications)]
+        command += [f"--app={name}-{i}={8000 + i},{name}-{i}.example.com" for i in range(applications)]
         return self.start(number, command, f"{role}{number}")
 
     def get(self, number: int, url: str, *flags: str) -> str:
@@ -109,12 +115,12 @@ def _kill(process: Process) -> None:
     process.stop()
 
 
-def _until(condition: Callable[[], object], process: Process, seconds: float = 180) -> None:
+def _until(condition: Callable[[], object], process: Process, seconds: float = 180, pause: float = 0.3) -> None:
     end = time.monotonic() + seconds
     while not condition():
         if process.ended() or time.monotonic() > end:
             raise Failure(f"idle: {process.log.stem} did not get ready: {process.last_words()}")
-        time.sleep(0.3)
+        time.sleep(pause)
 
 
 def _sites(net: _Network) -> dict[str, list[Process]]:
@@ -142,24 +148,18 @@ def _counters(process: Process) -> tuple[float, ...]:
     return time.monotonic(), time.clock_gettime(~process.pid << 3 | 2), wake_ups, int(device[1]) + int(device[9])
 
 
-@contextmanager
-def _side_by_side(java: str, jars: dict[str, Path]) -> Iterator[dict[str, dict[str, list[Process]]]]:
-    # The threads outlive the processes, which end with the thread that has started them.
-    with ThreadPoolExecutor(len(jars)) as threads, ExitStack() as stack:
-        started = [threads.submit(lambda jar: _sites(_Network(java, jar, stack)), jar) for jar in jars.values()]
-        for future in started:
-            future.exception()
-        yield dict(zip(jars, (future.result() for future in started)))
-
-
 def _spread(values: list[float], digits: int) -> str:
     return f"{statistics.median(values):.{digits}f} ({min(values):.{digits}f}–{max(values):.{digits}f})"
 
 
-def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: int = 45, seconds: int = 60) -> str:
+def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: int = 60, seconds: int = 60) -> str:
     """CPU time, wake-ups and traffic of idle processes. All jars run side by side, and are measured in three periods."""
     say(f"idle: starting nine processes of each jar; {settle} s to settle, {seconds} s to measure")
-    with _side_by_side(java, jars) as sites:
+    # The threads outlive the processes, which end with the thread that has started them.
+    with ThreadPoolExecutor(len(jars)) as threads, ExitStack() as stack:
+        started = [threads.submit(_sites, _Network(java, jar, stack)) for jar in jars.values()]
+        wait(started)
+        sites = dict(zip(jars, (future.result() for future in started)))
         time.sleep(settle)
         readings = {process: [] for site in sites.values() for kind in site.values() for process in kind}
         for period in range(4):
@@ -174,3 +174,74 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: 
             cells = [_spread([100 * share for share in cpu], 2), cpu_goal, f"{max(0, statistics.median(wake_ups)):.0f}"]
             rows.append([kind, name, *cells, _spread([rate * _MONTH_SECONDS / 1e9 for rate in traffic], 2), traffic_goal])
     return _table(["Idle", "jar", "% of a core", "goal", "wake-ups a second", "GB a month, in and out", "goal"], rows)
+
+
+def _visit(net: _Network, times: list[float | None], end: threading.Event) -> None:
+    """Sends ten requests a second to the first load balancer, and notes how long each takes; None for a failure."""
+    with open(f"/proc/{net.hosts[1].pid}/ns/net", "rb") as namespace:
+        ctypes.CDLL(None).setns(namespace.fileno(), 0)
+    connection = http.client.HTTPConnection("127.0.0.1", 80, timeout=20)
+    while not end.wait(0.1):
+        began = time.monotonic()
+        try:
+            connection.request("GET", "/", headers={"Host": "shop-0.example.com"})
+            response = connection.getresponse()
+            times.append(time.monotonic() - began if response.read() == b"ok" else None)
+        except (OSError, http.client.HTTPException):
+            times.append(None)
+            connection.close()
+
+
+def _fault(net: _Network, balancer: Process, hit: Callable[[], object]) -> list[str]:
+    times: list[float | None] = []
+    end = threading.Event()
+    with ThreadPoolExecutor(20) as visitors:
+        try:
+            for _ in range(20):
+                visitors.submit(_visit, net, times, end)
+            time.sleep(4)
+            times.clear()
+            known, began, seconds = len(balancer.log.read_text()), time.monotonic(), []
+            hit()
+            for event in (": (suspect|leave)\n", ": leave\n"):
+                _until(lambda: re.search(event, balancer.log.read_text()[known:]), balancer, 60, 0.05)
+                seconds.append(f"{time.monotonic() - began:.1f}")
+            time.sleep(2)
+        finally:
+            end.set()
+    good = [took for took in times if took is not None]
+    slow = sum(took > 0.5 for took in good)
+    return [str(len(times)), str(len(times) - len(good)), "0", str(slow), f"{max(good, default=0):.1f}", *seconds]
+
+
+def members_table(java: str, jars: dict[str, Path], say: Callable[[str], None], members: int = 100) -> str:
+    """Three backends serve one application, and two of them die under load. All further backends share one JVM."""
+    classes = Path(__file__).resolve().parents[2] / "membership" / "target" / "test-classes"
+    if not classes.is_dir():
+        raise Failure(f"{classes} is missing; build it: mvn -q -DskipTests package")
+    secret, seeds, rows = os.urandom(16).hex(), "10.0.0.1:9999,10.0.0.2:9999", []
+    joins = [f"--join={seed}" for seed in seeds.split(",")]
+    for name, jar in jars.items():
+        say(f"idle: {members} members of {name}")
+        with ExitStack() as stack:
+            net = _Network(java, jar, stack, {"cluster-name": "bench", "cluster-secret": secret})
+            first = net.member(1, "lb", 0, *joins)
+            _until(lambda: net.get(1, "127.0.0.1:9494/healthz"), first)
+            net.member(2, "lb", 0, *joins)
+            backends = {number: net.member(number, "backend", 1, *joins, name="shop") for number in (3, 4, 5)}
+            orders = [f"secret {secret}", *(f"start BACKEND crowd{i} 10.0.0.6 0 {seeds}" for i in range(members - 5))]
+            crowd = [java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx2g", "-cp", f"{jar}:{classes}"]
+            feed = ["sh", "-c", '(echo "$0"; exec sleep 1d) | "$@"', "\n".join(orders)]
+            net.machine(6, 0)
+            net.start(6, [*feed, *crowd, "io.scrimplb.membership.bench.MemberHost"], "crowd")
+            log = first.log.read_text
+            _until(lambda: log().count(": join\n") - log().count(": leave\n") >= members - 1, first)
+            time.sleep(15)
+            unplug = [*net.inside(0), "ip", "link", "set", "port4", "nomaster"]
+            for fault, hit in (
+                ("kill -9 of a backend and its application", lambda: [*map(_kill, (backends[3], net.applications[3]))]),
+                ("its machine falls silent", lambda: _output(unplug)),
+            ):
+                rows.append([fault, name, *_fault(net, first, hit)])
+    head = ["requests", "failed", "goal", "over 0.5 s", "slowest, s", "suspected after, s", "removed after, s"]
+    return _table([f"{members} members", "jar", *head], sorted(rows, key=lambda row: row[0]))

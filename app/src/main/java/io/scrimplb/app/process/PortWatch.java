@@ -28,7 +28,10 @@ public final class PortWatch<T> {
     /** Between two looks at a program that listens. */
     static final Duration PERIOD = Duration.ofSeconds(5);
 
-    /** The same for one that does not. */
+    /** A program counts as listening for so long without a look at the table, while the numbers of this machine's sockets stay the same. */
+    private static final Duration UNCHANGED = Duration.ofSeconds(20);
+
+    /** Between two looks at one that does not listen. */
     static final Duration WHILE_MISSING = Duration.ofSeconds(2);
 
     /** Between two probes of another host, whatever it answers. Firewalls count them: {@code ufw limit} refuses the sixth in 30 s. */
@@ -64,6 +67,11 @@ public final class PortWatch<T> {
         long dueNanos;
         int misses;
         boolean done;
+
+        /** The {@link SocketTable#counts} when the table had it last, and that time. */
+        String counts = "";
+
+        long listedNanos;
         Optional<InetAddress> instead = Optional.empty();
 
         Target(Place place, long nowNanos) {
@@ -129,12 +137,23 @@ public final class PortWatch<T> {
         }
         Map<String, Map<Integer, List<InetAddress>>> tables = new HashMap<>();
         List<Map.Entry<T, Target>> open = new ArrayList<>();
+        String counts = "";
         for (T program : wanted) {
             Target target = targets.computeIfAbsent(program, key -> new Target(places.apply(key), nowNanos));
             if (target.done || nowNanos - target.dueNanos < 0) {
                 continue;
             }
+            counts = counts.isEmpty() && !target.local.isEmpty() ? SocketTable.counts() : counts;
+            if (!counts.isEmpty()
+                    && counts.equals(target.counts)
+                    && nowNanos - target.listedNanos < UNCHANGED.toNanos()) {
+                found(program, target, ConnectProbe.Result.OPEN, nowNanos);
+                continue;
+            }
+            target.counts = "";
             if (isInTables(target, tables)) {
+                target.counts = counts;
+                target.listedNanos = nowNanos;
                 found(program, target, ConnectProbe.Result.OPEN, nowNanos);
             } else if (target.udp) {
                 found(program, target, ConnectProbe.Result.REFUSED, nowNanos);

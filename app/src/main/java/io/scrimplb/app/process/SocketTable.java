@@ -145,6 +145,26 @@ public final class SocketTable {
     }
 
     /** The host is written as words of 32 bits in the byte order of the processor, such as {@code 0100007F:2516}. */
+    /**
+     * The numbers of sockets by kind, as a text that only serves for comparing; empty if they are unknown. Much cheaper than a table, for which
+     * the kernel searches all its hash buckets.
+     */
+    static String counts() {
+        StringBuilder counts = new StringBuilder();
+        for (String file : List.of("sockstat", "sockstat6")) {
+            try {
+                for (String line : Files.readAllLines(TABLES.resolve(file), StandardCharsets.US_ASCII)) {
+                    // "TCP: inuse 5 orphan 0 …"
+                    int end = line.indexOf(' ', line.indexOf("inuse ") + "inuse ".length());
+                    counts.append(line, 0, end < 0 ? line.length() : end);
+                }
+            } catch (IOException e) {
+                // Another system than Linux, or no IPv6.
+            }
+        }
+        return counts.toString();
+    }
+
     private static InetSocketAddress address(String text) throws UnknownHostException {
         int colon = text.indexOf(':');
         ByteBuffer host = ByteBuffer.allocate(colon / 2).order(ByteOrder.nativeOrder());

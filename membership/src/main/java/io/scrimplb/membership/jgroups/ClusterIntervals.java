@@ -3,7 +3,7 @@ package io.scrimplb.membership.jgroups;
 /**
  * How long members wait for each other, and how often they report to other partitions, depending on the size of the cluster. All in ms.
  *
- * <p>A member is suspected if it was asked for a heartbeat and stays silent. VERIFY_SUSPECT2 then takes 300 to 600 until the new view. Above
+ * <p>A member is suspected if it was asked for a heartbeat and stays silent. The new view follows about half a second later. Above
  * {@value #FULL_SPEED_MEMBERS} members all times grow, because a change of the cluster keeps its members busy for longer.
  *
  * @param loadBalancerWaitsMillis for a heartbeat; twice as long at 100 members

@@ -30,6 +30,9 @@ final class AgentConnection extends TunnelConnection {
     /** Only for the time of a round trip; the load balancer's pings keep the connection alive. */
     private static final int PING_TICKS = 20;
 
+    /** Some routers forget a connection after 30 s of silence. */
+    private static final long REST_MILLIS = 25_000;
+
     /** For each address of an application. */
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
@@ -67,6 +70,7 @@ final class AgentConnection extends TunnelConnection {
     private static Http2Settings settingsOf(int slot) {
         Http2Settings settings = new Http2Settings().maxConcurrentStreams(MAX_STREAMS);
         settings.put(SLOT_SETTING, Long.valueOf(slot));
+        settings.put(RESTS_SETTING, Long.valueOf(1));
         return settings;
     }
 
@@ -77,6 +81,17 @@ final class AgentConnection extends TunnelConnection {
 
     @Override
     void settings(Http2Settings theirs) {}
+
+    @Override
+    long restMillis() {
+        return REST_MILLIS;
+    }
+
+    @Override
+    void tick() {
+        super.tick();
+        changed.run();
+    }
 
     @Override
     void goneAway() {

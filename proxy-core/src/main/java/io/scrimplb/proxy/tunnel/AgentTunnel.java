@@ -75,7 +75,16 @@ final class AgentTunnel {
         stopped = true;
     }
 
-    /** Connects if a slot needs it. Call it regularly, since a connection may fall silent. */
+    /** Finds out whether the connections that rest still work. */
+    void verify() {
+        for (AgentConnection connection : slots) {
+            if (connection != null) {
+                connection.verify();
+            }
+        }
+    }
+
+    /** Connects if a slot needs it. */
     void check() {
         int empty = -1;
         boolean any = false;
@@ -94,6 +103,8 @@ final class AgentTunnel {
         }
         if (empty >= 0 && !busy && !stopped) {
             busy = true;
+            // What has broken one connection has often broken all.
+            verify();
             new Attempt(empty).begin();
         }
     }

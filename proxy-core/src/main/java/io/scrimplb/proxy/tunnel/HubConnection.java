@@ -14,6 +14,9 @@ import java.util.function.Consumer;
 final class HubConnection extends TunnelConnection {
     private static final int PING_TICKS = 2;
 
+    /** Longer than at the backend, whose ping begins the rest anew. */
+    private static final long REST_MILLIS = 35_000;
+
     /** From this stream id on, the backend is asked for another connection, long before the ids run out. */
     private static final int MANY_STREAMS = 1 << 30;
 
@@ -27,6 +30,7 @@ final class HubConnection extends TunnelConnection {
     private long slot = -1;
     private int questions;
     private boolean retired;
+    private boolean backendRests;
 
     /** @param changed is told when the connection is ready, and when it takes no new streams any more */
     HubConnection(Channel channel, StreamWindow.Budget budget, Consumer<HubConnection> changed) {
@@ -78,6 +82,7 @@ final class HubConnection extends TunnelConnection {
     void retire() {
         if (!retired) {
             retired = true;
+            wake();
             streams().values().forEach(TunnelStream::goingAway);
         }
     }
@@ -111,7 +116,13 @@ final class HubConnection extends TunnelConnection {
         asked();
     }
 
+    @Override
+    long restMillis() {
+        return backendRests && !retired ? REST_MILLIS : 0;
+    }
+
     private void asked() {
+        wake();
         if (++questions > MAX_QUESTIONS) {
             cut();
         }
@@ -127,6 +138,7 @@ final class HubConnection extends TunnelConnection {
                 return;
             }
             slot = said;
+            backendRests = theirs.containsKey(RESTS_SETTING);
             changed.accept(this);
         }
     }

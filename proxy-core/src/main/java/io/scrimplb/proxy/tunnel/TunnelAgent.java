@@ -70,22 +70,13 @@ public final class TunnelAgent implements AutoCloseable {
         this.maxStreams = maxStreams;
         this.handshake = handshake;
         this.destinations = destinations;
-        loop.executor()
-                .scheduleWithFixedDelay(
-                        this::check, TunnelConnection.TICK_MILLIS, TunnelConnection.TICK_MILLIS, TimeUnit.MILLISECONDS);
-    }
-
-    private void check() {
-        tunnels.values().forEach(AgentTunnel::check);
-        inUse = streams() > 0;
-        if (flows != null) {
-            flows.expire(loop.tick());
-        }
     }
 
     private AgentFlows flows() {
         if (flows == null) {
-            flows = new AgentFlows(loops, maxStreams);
+            AgentFlows created = new AgentFlows(loops, maxStreams);
+            loop.executor().scheduleWithFixedDelay(() -> created.expire(loop.tick()), 1, 1, TimeUnit.SECONDS);
+            flows = created;
         }
         return flows;
     }
@@ -105,7 +96,10 @@ public final class TunnelAgent implements AutoCloseable {
         return loops.dialer().hasDialled(from, to);
     }
 
-    /** Sets the load balancers to connect to. Connections to others stay until these close them. Returns at once. */
+    /**
+     * Sets the load balancers to connect to. Connections to others stay until these close them. Call it also when the network may have failed:
+     * unused connections get a ping only every 25 s, and at this call. Returns at once.
+     */
     public void follow(Set<InetSocketAddress> loadBalancers) {
         Set<InetSocketAddress> wanted = Set.copyOf(loadBalancers);
         run(() -> keep(stopping ? Set.of() : wanted));
@@ -119,17 +113,23 @@ public final class TunnelAgent implements AutoCloseable {
             }
         });
         for (InetSocketAddress address : wanted) {
-            tunnels.computeIfAbsent(address, to -> new AgentTunnel(to, loop, handshake, this::begin))
-                    .check();
+            AgentTunnel tunnel =
+                    tunnels.computeIfAbsent(address, to -> new AgentTunnel(to, loop, handshake, this::begin));
+            tunnel.verify();
+            tunnel.check();
         }
     }
 
     private AgentConnection begin(Channel channel, int slot, Runnable changed) {
         AgentConnection connection =
-                new AgentConnection(channel, slot, loops, this::flows, budget, destinations, this::isOverfull, changed);
+                new AgentConnection(channel, slot, loops, this::flows, budget, destinations, this::isOverfull, () -> {
+                    inUse = streams() > 0;
+                    changed.run();
+                });
         connections.add(connection);
         channel.closeFuture().addListener(closed -> {
             connections.remove(connection);
+            inUse = streams() > 0;
             checkDrained();
         });
         return connection;

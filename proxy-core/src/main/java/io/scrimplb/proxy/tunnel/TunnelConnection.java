@@ -39,14 +39,20 @@ abstract class TunnelConnection {
      */
     static final char SLOT_SETTING = 0xf5c0;
 
+    /** The setting by which a backend says that it needs no pings while a connection has no streams. */
+    static final char RESTS_SETTING = 0xf5c8;
+
     /** Connections of one tunnel. With several, a lost packet or a large download delays only a part of the requests. */
     static final int SLOTS = 3;
 
     /** Silence is counted in ticks, not by the clock, so that a pause of this process is not blamed on the other side. */
     static final long TICK_MILLIS = 500;
 
-    /** The load balancer sends a ping every second. After this silence, another connection is tried. */
+    /** The load balancer sends a ping every second while there are streams. After this silence, another connection is tried. */
     private static final int DOUBTFUL_TICKS = 5;
+
+    /** After this silence a side sends a ping in any case, because the other one may rest. */
+    private static final int QUIET_TICKS = DOUBTFUL_TICKS - 2;
 
     /** After this silence, the connection and what it carries is given up. */
     private static final int DEAD_TICKS = 30;
@@ -71,6 +77,8 @@ abstract class TunnelConnection {
     private long recentBytes;
     private int ticks;
     private int silentTicks;
+    private boolean resting;
+    private Future<?> timer;
 
     /** When the last ping was written. */
     private int pingedAtTicks;
@@ -103,9 +111,8 @@ abstract class TunnelConnection {
                 }
             }
         });
-        Future<?> ticking =
-                channel.eventLoop().scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
-        channel.closeFuture().addListener(closed -> ticking.cancel(false));
+        this.timer = plan(TICK_MILLIS);
+        channel.closeFuture().addListener(closed -> timer.cancel(false));
         consume(codec.connection().connectionStream(), 0, CONNECTION_WINDOW_BYTES);
         ping();
     }
@@ -144,6 +151,7 @@ abstract class TunnelConnection {
 
     final void add(TunnelStream own, Http2Stream stream) {
         streams.put(stream.id(), own);
+        wake();
         own.begin(this, stream, new StreamWindow(budget, System.nanoTime()));
     }
 
@@ -214,13 +222,56 @@ abstract class TunnelConnection {
         codec.flush(context);
     }
 
-    /** Called every {@link #TICK_MILLIS}. */
+    /** How long the connection may go without ticks and pings while it has no streams, ms; 0 if it may not. */
+    abstract long restMillis();
+
+    private Future<?> plan(long millis) {
+        return channel.eventLoop().schedule(this::onTimer, millis, TimeUnit.MILLISECONDS);
+    }
+
+    private void onTimer() {
+        boolean rested = resting;
+        resting = !rested && silentTicks == 0 && streams.isEmpty() && restMillis() > 0;
+        timer = plan(resting ? restMillis() : TICK_MILLIS);
+        if (rested) {
+            silentTicks = 1;
+            pingUnlessOneWaits();
+        } else {
+            tick();
+        }
+    }
+
+    /** Ends a rest. */
+    final void wake() {
+        if (resting && channel.isActive()) {
+            resting = false;
+            timer.cancel(false);
+            timer = plan(TICK_MILLIS);
+        }
+    }
+
+    /** Something points to a fault of the network. A connection that rests has a second to answer a ping. */
+    final void verify() {
+        if (resting) {
+            wake();
+            silentTicks = QUIET_TICKS;
+            pingUnlessOneWaits();
+        }
+    }
+
+    /** Called every {@link #TICK_MILLIS}, except during a rest. */
     void tick() {
-        recentBytes /= 2;
+        recentBytes = resting ? 0 : recentBytes / 2;
         ticks++;
         if (++silentTicks >= DEAD_TICKS || (pingWaits && ticks - pingedAtTicks >= UNREAD_TICKS)) {
             cut();
-        } else if (ticks % pingTicks == 0 && !pingWaits) {
+        } else if (!resting && (ticks % pingTicks == 0 || silentTicks == QUIET_TICKS)) {
+            pingUnlessOneWaits();
+        }
+    }
+
+    private void pingUnlessOneWaits() {
+        if (!pingWaits) {
             ping();
         }
     }

@@ -48,6 +48,10 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     private static final Duration CONNECT = Duration.ofMillis(1_500);
 
     private static final Duration TICK = Duration.ofMillis(500);
+
+    /** While nothing is new or fails, only one of so many ticks looks at the backends. */
+    private static final int CALM_TICKS = 4;
+
     private static final Logger log = LoggerFactory.getLogger(TunnelledBackends.class);
 
     private final ProxyEngine proxy;
@@ -62,6 +66,7 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     private Set<InetAddress> otherLoadBalancers = Set.of();
     private final Worker worker = Worker.named("tunnels");
     private boolean ticking;
+    private long calmTicks;
     private boolean closed;
 
     /** @param next gets views, announcements and troubles */
@@ -131,7 +136,19 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
         }
         if (!ticking) {
             ticking = true;
-            worker.every(Duration.ZERO, TICK, this::tick);
+            worker.every(Duration.ZERO, TICK, this::tickIfNeeded);
+        }
+        calmTicks = 0;
+    }
+
+    private synchronized void tickIfNeeded() {
+        boolean calm = proxy.failing().isEmpty() && proxy.unhealthy().isEmpty();
+        for (TunnelledBackend backend : backends.values()) {
+            calm &= backend.downSince == null && !backend.probing;
+        }
+        calmTicks = calm ? calmTicks + 1 : 0;
+        if (calmTicks < 2 * CALM_TICKS || calmTicks % CALM_TICKS == 0) {
+            tick();
         }
     }
 
