@@ -9,7 +9,7 @@ import tempfile
 import time
 import zlib
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack
 from dataclasses import dataclass, replace
 from pathlib import Path
 
@@ -23,7 +23,7 @@ from failure import Failure
 from load import Figures, Load
 from peers import Peer, Scrimp, Site
 from process import Process
-from procfs import Cpu, compilers, resident_kib, steal, worked, working
+from procfs import Cpu, resident_kib, steal, worked, working
 from scenarios import Scenario
 from summary import Summary
 
@@ -31,10 +31,6 @@ from summary import Summary
 MAX_DISTURBANCE = 0.06
 # Half of the reference's maximum: a load at which every peer has time to spare.
 HALF = 0.5
-# So many times its length a warm-up may take, when others use the CPU.
-_WARM_UP_PATIENCE = 10
-# Seconds of load at a time.
-_WARM_UP_SLICE = 15
 # Runs in a row without an answer, after which a peer counts as broken and not as kept from its CPU.
 _SILENT_RUNS = 10
 # Longest time that a scenario gets for further rounds.
@@ -171,18 +167,10 @@ class Bench:
             self._measure_at_half(scenario, running, say)
 
     def warm_up(self, scenario: Scenario, running: Running, first: bool) -> None:
-        """Load until the peer is what it will be in an hour: compiled, its pools full."""
+        """Load that is not measured. A JIT compiler gets no help: it shares the proxy's CPU, as on a small machine."""
         seconds = self.plan.warmup_seconds(running.peer, first)
-        deadline = time.monotonic() + _WARM_UP_PATIENCE * seconds
-        pid = running.process.pid
-        start, unpaused = working(pid), replace(scenario, pause_ms=0)
-        # A proxy that fills its CPU leaves its compiler so little of it that the warm-up would take many minutes.
-        _pin(compilers(pid), {self.plan.cpus.proxy, self.plan.cpus.load})
-        # Only CPU time that went into requests counts. On a busy machine that is a small part of the time that passes,
-        # and half of it goes to the JIT compiler.
-        while (left := seconds - worked(start, working(pid))) > 0 and time.monotonic() < deadline:
-            self.load.saturate(unpaused, running.port(scenario), min(math.ceil(left), _WARM_UP_SLICE))
-        _pin(compilers(pid), {self.plan.cpus.proxy})
+        if seconds:
+            self.load.saturate(replace(scenario, pause_ms=0), running.port(scenario), seconds)
 
     def _measure_at_half(self, scenario: Scenario, running: list[Running], say) -> None:
         reference = next((each for each in running if each.peer.name == "nginx"), running[0])
@@ -252,6 +240,7 @@ class Bench:
             "options": {
                 "seconds": self.plan.seconds,
                 "warm-up": {peer.name: peer.warmup_seconds for peer in self.plan.peers},
+                "memory": {peer.name: peer.memory for peer in self.plan.peers if isinstance(peer, Scrimp)},
                 "CPU of the proxy": self.plan.cpus.proxy,
                 "CPU of load and origin": self.plan.cpus.load,
             },
@@ -271,12 +260,6 @@ def rounds(planned: int, too_costly: Callable[[], bool], clock: Callable[[], flo
         if not too_costly() or clock() >= deadline:
             return
         yield round_
-
-
-def _pin(threads: list[int], cpus: set[int]) -> None:
-    for thread in threads:
-        with suppress(ProcessLookupError):
-            os.sched_setaffinity(thread, cpus)
 
 
 def _in_turn(running: list[Running], round_: int) -> list[Running]:

@@ -17,10 +17,10 @@ import syscalls
 import tools
 from bench import FURTHER_ROUNDS_SECONDS, Bench, Plan, refuse_missing, time_limit_seconds
 from failure import Failure
-from peers import JAVA_OPTIONS, OTHERS, Peer, Scrimp
+from peers import OTHERS, Peer, Scrimp
 from report import report
 from scenarios import ALL, BY_NAME, QUICK, Scenario
-from sizes import SizePlan, jvm_options
+from sizes import SizePlan
 from sizes import measure as measure_sizes
 from summary import Summary
 
@@ -58,7 +58,7 @@ def _parser() -> argparse.ArgumentParser:
 
     measure = commands.add_parser("measure", help="measure and print the tables (the default)")
     measure.set_defaults(command=_measure)
-    _add_common(measure, "default 2, quick 1", "default 60, quick 3", "default 10, quick 2")
+    _add_common(measure, "default 2, quick 1", "default 20, quick 3", "default 5, quick 2")
     measure.add_argument("--rounds", type=_positive, help="measured runs of each peer (default 10, quick 3)")
     measure.add_argument("--half-rounds", type=int, help="the same at half load (default 5, quick 0)")
     measure.add_argument(
@@ -96,7 +96,7 @@ def _parser() -> argparse.ArgumentParser:
             _add_first_seconds(installed)
 
     logins = commands.add_parser("auth", help="what passwords cost, and what wrong ones do to other applications")
-    logins.set_defaults(command=_auth, java_options=JAVA_OPTIONS)
+    logins.set_defaults(command=_auth, java_options="", memory="256m")
     _add_programs(logins)
     logins.add_argument("--rounds", type=_positive, default=7, help="of each kind (default %(default)s)")
     logins.add_argument("--warmup", type=_positive, default=40, help="seconds of load before (default %(default)s)")
@@ -118,15 +118,16 @@ def _add_first_seconds(parser: argparse.ArgumentParser) -> None:
 
 def _add_common(parser: argparse.ArgumentParser, seconds: str, warm_up: str, later: str) -> None:
     _add_programs(parser)
-    parser.add_argument("--java-options", default=JAVA_OPTIONS, help="(default: %(default)s)")
+    parser.add_argument("--java-options", default="", help="of the JVM, after those that jvm-options prints")
+    parser.add_argument("--memory", default="128m", help="limits.memory; several are compared (default %(default)s)")
     parser.add_argument("--scenarios", help=f"of {','.join(BY_NAME)} (default all, quick {','.join(QUICK)})")
     parser.add_argument("--duration", type=_positive, help=f"seconds of a run ({seconds})")
-    parser.add_argument("--warmup", type=int, help=f"CPU seconds of load before it ({warm_up})")
+    parser.add_argument("--warmup", type=int, help=f"seconds of load before it ({warm_up})")
     parser.add_argument("--later-warmup", type=int, help=f"the same in each further scenario ({later})")
 
 
 def _add_programs(parser: argparse.ArgumentParser) -> None:
-    parser.add_argument("--peers", default="nginx,haproxy,caddy", help="to compare with (default %(default)s)")
+    parser.add_argument("--peers", default=",".join(OTHERS), help="to compare with (default %(default)s)")
     parser.add_argument(
         "--jar", action="append", metavar="[NAME=]FILE", help="what is measured; several are compared (default: built)"
     )
@@ -147,12 +148,12 @@ def _plan(options: argparse.Namespace) -> Plan:
         return chosen if chosen is not None else quick if options.quick else usual
 
     return Plan(
-        peers=[*_others(options.peers), *_ours(options, either(options.warmup, 60, 3))],
+        peers=[*_others(options.peers), *_ours(options, either(options.warmup, 20, 3))],
         scenarios=_scenarios(options.scenarios or (",".join(QUICK) if options.quick else None)),
         rounds=either(options.rounds, 10, 3),
         half_rounds=either(options.half_rounds, 5, 0),
         seconds=either(options.duration, 2, 1),
-        later_warmup_seconds=either(options.later_warmup, 10, 2),
+        later_warmup_seconds=either(options.later_warmup, 5, 2),
         repeat_disturbed=not options.quick,
         until_ratio=options.until_ratio,
         cpus=machine.choose_cpus(options.proxy_cpu, options.load_cpu),
@@ -168,7 +169,12 @@ def _others(names: str) -> list[Peer]:
 
 def _ours(options: argparse.Namespace, warmup_seconds: int) -> list[Peer]:
     java = tools.java(options.java)
-    return [Scrimp(name, jar, java, options.java_options, warmup_seconds) for name, jar in _jars(options)]
+    limits = options.memory.split(",")
+    return [
+        Scrimp(f"{name}-{limit}" if limits[1:] else name, jar, java, options.java_options, warmup_seconds, memory=limit)
+        for name, jar in _jars(options)
+        for limit in limits
+    ]
 
 
 def _jars(options: argparse.Namespace) -> list[tuple[str, Path]]:
@@ -239,8 +245,8 @@ def _as_installed(options: argparse.Namespace) -> Iterator[list[Peer]]:
     java = tools.java(options.java)
     with tempfile.TemporaryDirectory(prefix="scrimp-classes-") as directory:
         for name, jar in _jars(options):
-            archives = str(Path(directory) / name)
-            peers.append(Scrimp(name, jar, java, " ".join(jvm_options(java, jar, "lb", archives)), 0, archives))
+            # With less memory, it does not keep 10,000 idle connections by TLS.
+            peers.append(Scrimp(name, jar, java, "", 0, Path(directory) / name, "192m"))
         yield peers
 
 

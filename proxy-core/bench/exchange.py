@@ -55,7 +55,7 @@ def await_ready(name: str, process: Process, admin_port: int) -> None:
 def check(name: str, port: int, path: str, expected: bytes, encrypted: bool) -> None:
     """What is fast but wrong is not compared: bodies have to be the origin's, and both endpoints have to be used."""
     endpoints = set()
-    for _ in range(8):
+    for _ in range(24):
         status, body, endpoint = get(port, path, encrypted)
         if status != 200 or body != expected:
             seen = f"{status} and {len(body)} bytes"

@@ -6,13 +6,13 @@ import re
 import shlex
 import time
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import process
 import tools
 from failure import Failure
-from scenarios import HOST, Scenario
+from scenarios import BROWSER_HEADERS, HOST, VISITED, VISITORS, Scenario
 
 _HERE = Path(__file__).parent
 _GRACE_SECONDS = 60
@@ -60,6 +60,8 @@ class Load:
         :param midway: what is called once under load
         :return: the figures, and the session of the generator
         """
+        if scenario.visits:
+            return self._visit(port, seconds, midway)
         if scenario.protocol == "h3":
             return self._saturate_by_http3(scenario, port, seconds, midway)
         if scenario.streams:
@@ -95,6 +97,28 @@ class Load:
             raise Failure(f"h2load gave no figures: {output.strip()[-300:]}")
         return h2load_figures(log.read_text(), output, seconds), session
 
+    def _visit(self, port: int, seconds: int, midway: Callable[[], None] | None) -> tuple[Figures, int]:
+        """The same requests at the same rate for every proxy."""
+        log = self._directory / "h2load.log"
+        script = ""
+        for i, visitors in enumerate(VISITORS):
+            clients = visitors.per_second * seconds
+            command = [tools.path_of("h2load"), "--clients", str(clients), "--requests", str(clients * visitors.requests)]
+            command += ["--rate", "1", "--rate-period", f"{1000 // visitors.per_second}ms"]
+            command += ["--max-concurrent-streams", str(visitors.streams)] if visitors.streams else ["--h1"]
+            command += [f"--header={line}" for line in (f":authority: {HOST}", *BROWSER_HEADERS)]
+            command += ["--log-file", f"{log}.{i}", "--connect-to", f"127.0.0.1:{port}"]
+            script += shlex.join([*command, f"https://{HOST}:{port}{VISITED[0]}", *VISITED[1:]]) + " & "
+        start = time.monotonic()
+        output, session = process.run(["sh", "-c", script + "wait"], self._cpu, seconds + _GRACE_SECONDS, midway, seconds / 2)
+        elapsed, lines = time.monotonic() - start, ""
+        for part in self._directory.glob(f"{log.name}.*"):
+            lines += part.read_text()
+            part.unlink()
+        figures = h2load_figures(lines, output, elapsed)
+        sent = seconds * sum(visitors.per_second * visitors.requests for visitors in VISITORS)
+        return replace(figures, errors=sent - figures.requests), session
+
     def _saturate_by_http3(
         self, scenario: Scenario, port: int, seconds: int, midway: Callable[[], None] | None
     ) -> tuple[Figures, int]:
@@ -125,16 +149,16 @@ class Load:
         return Figures(**json.loads(lines[0].removeprefix("FIGURES "))), session
 
 
-def h2load_figures(log: str, output: str, seconds: int) -> Figures:
+def h2load_figures(log: str, output: str, seconds: float) -> Figures:
     """Of a line a request (begin, status, microseconds) and of what it said at the end."""
     lines = (line.split("\t") for line in log.splitlines())
     latencies = sorted(int(microseconds) for _, status, microseconds in lines if status == "200")
     # With those that got no answer, but not those that were under way at the end.
-    failed = re.search(r"(\d+) failed", output)
-    traffic = re.search(r"traffic: \S+ \((\d+)\) total", output)
+    failed = re.findall(r"(\d+) failed", output)
+    traffic = re.findall(r"traffic: \S+ \((\d+)\) total", output)
 
     def percentile(share: float) -> float:
         return latencies[min(int(len(latencies) * share), len(latencies) - 1)] if latencies else 0
 
-    received, errors = (int(found[1]) if found else 0 for found in (traffic, failed))
+    received, errors = (sum(map(int, found)) for found in (traffic, failed))
     return Figures(len(latencies), seconds, received, errors, percentile(0.5), percentile(0.99), percentile(0.999))

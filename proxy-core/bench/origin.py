@@ -10,6 +10,7 @@ from process import Process
 
 SMALL = b"s" * 128
 TEN_K = b"k" * 10_240
+HUNDRED_K = b"h" * 102_400
 ONE_M = b"m" * 1_048_576
 
 
@@ -52,6 +53,7 @@ def write_files(directory: Path) -> Path:
 
 def start(directory: Path, ports: tuple[int, int], cpu: int) -> Process:
     (directory / "1m").write_bytes(ONE_M)
+    (directory / "100k").write_bytes(HUNDRED_K)
     (directory / "gzip").mkdir()
     (directory / "gzip/50k").write_bytes(PAGE)
     servers = "\n".join(

@@ -1,4 +1,4 @@
-"""The proxies that are compared. Each does the same work: one thread or worker, routing by host, round robin over two
+"""The proxies that are compared. Each does the same work: one thread or worker, routing by host, balancing over two
 endpoints, connections to the origin kept, X-Forwarded headers set, timeouts on, no access log."""
 
 import json
@@ -155,7 +155,7 @@ listen raw
 class Caddy:
     name = "caddy"
     protocols = ("http", "https", "h3")
-    warmup_seconds = 5
+    warmup_seconds = 1
 
     def version(self) -> list[str]:
         return [tools.path_of("caddy"), "version"]
@@ -207,33 +207,61 @@ class Caddy:
 """
 
 
-# The options for small machines in app/docs/operations.md, with twice the heap.
-JAVA_OPTIONS = (
-    "-XX:+UseSerialGC -Xmx64m -Xss256k -XX:MaxDirectMemorySize=32m -XX:ReservedCodeCacheSize=24m "
-    "-XX:MaxMetaspaceSize=64m"
-)
+class Traefik:
+    name = "traefik"
+    protocols = ("http", "https", "tcp")
+    warmup_seconds = 1
+
+    def version(self) -> list[str]:
+        return [tools.path_of("traefik"), "version"]
+
+    def command(self, site: Site) -> tuple[list[str], dict[str, str]]:
+        # Traefik sets the X-Forwarded headers and X-Real-IP by itself.
+        web = {"rule": f"Host(`{HOST}`)", "service": "origin"}
+        routers = {"http": {**web, "entryPoints": ["http"]}}
+        origin = {"servers": [{"url": f"http://{one}"} for one in site.endpoints]}
+        raw = {"rule": "HostSNI(`*`)", "service": "origin", "entryPoints": ["tcp"]}
+        raw_origin = {"servers": [{"address": one} for one in site.endpoints]}
+        routes = {
+            "http": {"routers": routers, "services": {"origin": {"loadBalancer": origin}}},
+            "tcp": {"routers": {"raw": raw}, "services": {"origin": {"loadBalancer": raw_origin}}},
+        }
+        if site.certificate:
+            routers["https"] = {**web, "entryPoints": ["https"], "tls": {"options": "default"}}
+            files = {"certFile": str(site.certificate.chain), "keyFile": str(site.certificate.key)}
+            routes["tls"] = {"stores": {"default": {"defaultCertificate": files}}}
+        # JSON is YAML too.
+        file = site.directory / "routes.yaml"
+        file.write_text(json.dumps(routes))
+        ports = {"http": site.http_port, "https": site.https_port, "tcp": site.tcp_port}
+        command = [tools.path_of("traefik"), f"--providers.file.filename={file}", "--global.checknewversion=false"]
+        command += [f"--entrypoints.{name}.address=127.0.0.1:{port}" for name, port in ports.items()]
+        return [*command, f"--serverstransport.maxidleconnsperhost={_KEPT}"], {"GOMAXPROCS": "1"}
 
 
+@dataclass
 class Scrimp:
+    """Our jar with the options that the package and the image give it."""
+
     protocols = ("http", "https", "tcp", "files", "gzip", "h3")
 
-    def __init__(
-        self, name: str, jar: Path, java: str, options: str, warmup_seconds: int, archives: str | None = None
-    ) -> None:
-        self.name = name
-        self.jar = jar
-        self.java = java
-        self.options = options.split()
-        self.warmup_seconds = warmup_seconds
-        self.archives = archives  # directory for those of classes
+    name: str
+    jar: Path
+    java: str
+    options: str  # further options of the JVM, which override the packaged ones
+    warmup_seconds: int
+    archives: Path | None = None  # directory for those of classes
+    memory: str = "128m"  # limits.memory, as on a machine of 512 MB
 
     def version(self) -> list[str]:
         return [self.java, "-jar", str(self.jar), "--version"]
 
     def command(self, site: Site) -> tuple[list[str], dict[str, str]]:
-        configuration = site.directory / "scrimp.json"
-        configuration.write_text(json.dumps(self._configuration(site), indent=2))
-        command = [self.java, *self.options, "-jar", str(self.jar), "lb", "-c", str(configuration)]
+        file, configuration = site.directory / "scrimp.json", self._configuration(site)
+        configuration["load-balancer-config"]["limits"]["memory"] = self.memory
+        file.write_text(json.dumps(configuration, indent=2))
+        options = [*packaged_options(self.java, self.jar, "lb", file, self.archives), *self.options.split()]
+        command = [self.java, *options, "-jar", str(self.jar), "lb", "-c", str(file)]
         # The default belongs to the machine's real load balancer.
         return command, {"STATE_DIRECTORY": str(site.directory / "state")}
 
@@ -262,7 +290,6 @@ class Scrimp:
             "resolver": "dummy",
             "admin-address": f"127.0.0.1:{site.admin_port}",
             "load-balancer-config": {
-                "balance": "round-robin",
                 "static-backends": [{**backend, "addresses": list(site.endpoints)} for backend in backends] + files,
                 **encryption,
                 "limits": {"header-bytes": "32k", "header-count": 100, "connections": 20000},
@@ -278,8 +305,8 @@ class Scrimp:
         }
 
 
-Peer = Nginx | HAProxy | Caddy | Scrimp
-OTHERS = {peer.name: peer for peer in (Nginx(), HAProxy(), Caddy())}
+Peer = Nginx | HAProxy | Caddy | Traefik | Scrimp
+OTHERS = {peer.name: peer for peer in (Nginx(), HAProxy(), Caddy(), Traefik())}
 
 
 def environment(additions: dict[str, str]) -> dict[str, str]:

@@ -4,13 +4,14 @@ from peers import OTHERS
 from scenarios import GOALS, Scenario
 from summary import Summary
 
-_TITLES = {"nginx": "nginx", "haproxy": "HAProxy", "caddy": "Caddy", "scrimp": "Scrimp LB"}
+_TITLES = {"nginx": "nginx", "haproxy": "HAProxy", "caddy": "Caddy", "traefik": "Traefik", "scrimp": "Scrimp LB"}
 
 
 def report(documents: list[dict]) -> str:
     summary = Summary(documents)
     parts = [_circumstances(documents, summary)]
-    parts += [_ratios(summary, peer) for peer in summary.peers if peer not in OTHERS]
+    memory = documents[0]["options"].get("memory", {})
+    parts += [_ratios(summary, peer, memory.get(peer, "")) for peer in summary.peers if peer not in OTHERS]
     parts += [_scenario(summary, scenario) for scenario in summary.scenarios]
     return "\n\n".join(part for part in parts if part) + "\n"
 
@@ -19,7 +20,7 @@ def _title(peer: str) -> str:
     return _TITLES.get(peer, peer)
 
 
-def _table(head: list[str], rows: list[list[str]]) -> str:
+def markdown(head: list[str], rows: list[list[str]]) -> str:
     lines = [head, ["---"] * len(head), *rows]
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)
 
@@ -30,7 +31,7 @@ def _circumstances(documents: list[dict], summary: Summary) -> str:
     lines += ["; ".join(f"{_title(peer)}: {version}" for peer, version in documents[0]["versions"].items()) + "."]
     options = documents[0]["options"]
     warm_up = ", ".join(f"{_title(peer)} {seconds} s" for peer, seconds in options["warm-up"].items())
-    lines.append(f"CPU time under load before the first scenario: {warm_up}.")
+    lines.append(f"Load before the first scenario: {warm_up}.")
     lines.append(f"Each measured run: {options['seconds']} s.")
     if options["CPU of the proxy"] == options["CPU of load and origin"]:
         lines.append("Proxy, load and origin shared one CPU: only CPU a request says something.")
@@ -42,7 +43,7 @@ def _circumstances(documents: list[dict], summary: Summary) -> str:
     return "\n".join(lines)
 
 
-def _ratios(summary: Summary, peer: str) -> str:
+def _ratios(summary: Summary, peer: str, memory: str) -> str:
     """CPU a request and the rate against all others, and the goals."""
     others = [other for other in summary.peers if other != peer]
     rows = []
@@ -62,19 +63,19 @@ def _ratios(summary: Summary, peer: str) -> str:
     columns += [f"{figure}, {_title(other)}" for figure in figures for other in others]
     # A column that has nothing to say, such as that of half load in a quick run, is left out.
     kept = [i for i in range(len(columns)) if any(row[i] != "–" for row in rows)]
-    table = _table([columns[i] for i in kept], [[row[i] for i in kept] for row in rows])
-    goals = _goals(summary, peer)
+    table = markdown([columns[i] for i in kept], [[row[i] for i in kept] for row in rows])
+    goals = _goals(summary, peer, memory)
     head = f"## {_title(peer)}: median of the rounds' ratios [least–most]"
     return "\n\n".join(part for part in (head, table, goals) if part)
 
 
-def _goals(summary: Summary, peer: str) -> str:
+def _goals(summary: Summary, peer: str, memory: str) -> str:
     rows = []
     for goal in GOALS:
         ratio = summary.goal(goal, peer)
-        if ratio:
+        if ratio and goal.memory in ("", memory):
             rows.append([goal.words(), ratio.words(), "met" if ratio.median <= goal.most else "missed"])
-    return _table(["Goal", "Seen", ""], rows) if rows else ""
+    return markdown(["Goal", "Seen", ""], rows) if rows else ""
 
 
 def _scenario(summary: Summary, scenario: Scenario) -> str:
@@ -84,7 +85,7 @@ def _scenario(summary: Summary, scenario: Scenario) -> str:
     head += ["p50 / p99 / p99.9 ms at half load"] if half else []
     head += ["errors"]
     rows = [_row(summary, scenario, peer, half) for peer in summary.peers if summary.runs(scenario, peer)]
-    return f"### {scenario.title} (`{scenario.name}`)\n\n{_table(head, rows)}"
+    return f"### {scenario.title} (`{scenario.name}`)\n\n{markdown(head, rows)}"
 
 
 def _row(summary: Summary, scenario: Scenario, peer: str, half: bool) -> list[str]:

@@ -22,12 +22,40 @@ class Scenario:
     streams: int = 0  # requests at a time on each connection, by HTTP/2; 0 for HTTP/1.1
     pause_ms: int = 0  # of each connection before each request, except during the warm-up
     header: str = ""  # one more line of each request, by wrk
+    visits: bool = False  # browsers come and go at a fixed rate (`VISITORS`)
 
     def encrypted(self) -> bool:
         return self.protocol in ("https", "h3")
 
 
+@dataclass(frozen=True)
+class Visitors:
+    """Browsers of one kind. Each makes a full TLS handshake, sends its requests, and leaves."""
+
+    per_second: int
+    requests: int
+    streams: int  # requests at a time by HTTP/2; 0 for HTTP/1.1
+
+
+# Together 3,000 requests a second, which even the slowest peer can do.
+VISITORS = (Visitors(40, 50, 6), Visitors(50, 20, 0))
+# Each visitor asks for these in turn.
+VISITED = ("/10k", "/small", "/small", "/10k", "/small", "/100k", "/small", "/10k", "/small", "/small")
+BROWSER_HEADERS = (
+    "user-agent: Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/156.0.0.0 Safari/537.36",
+    "accept: text/html,application/xhtml+xml,application/xml;q=0.9,image/avif,image/webp,*/*;q=0.8",
+    "accept-encoding: gzip, deflate, br, zstd",
+    "accept-language: en-US,en;q=0.9",
+    f"cookie: session={'0123456789abcdef' * 4}; theme=dark; consent=necessary",
+    f"referer: https://{HOST}/articles/2026/a-page-with-pictures",
+    'sec-ch-ua: "Chromium";v="156", "Not A Brand";v="24"',
+    "sec-fetch-dest: image",
+    "sec-fetch-mode: no-cors",
+    "sec-fetch-site: same-origin",
+)
+
 ALL = [
+    Scenario("site", "A site: browsers by HTTP/2 and HTTP/1.1, TLS, 128 B to 100 KB", "https", "/10k", 0, visits=True),
     Scenario("small", "HTTP keep-alive, 128 B", "http", "/small", 64, half_load=True),
     Scenario("10k", "HTTP keep-alive, 10 KB", "http", "/10k", 64),
     Scenario("1m", "HTTP keep-alive, 1 MB", "http", "/1m", 16, bulk=True),
@@ -48,6 +76,9 @@ ALL = [
 
 BY_NAME = {scenario.name: scenario for scenario in ALL}
 
+# What the README shows. HTTP/2 comes after other traffic, as it does on a real site.
+HEADLINE = ["site", "small", "tls", "h2", "close", "tcp-small"]
+
 # Enough for a quick look, and for the build: the two whose figures matter most.
 QUICK = ["small", "tcp-small"]
 
@@ -60,22 +91,25 @@ class Goal:
     figure: str  # "cpu": CPU time a request; "half_p99": p99 at half load
     peer: str
     most: float
+    memory: str = ""  # holds only for this limits.memory
 
     def words(self) -> str:
         what = "p99 at half load" if self.figure == "half_p99" else "CPU a request"
         return f"{self.scenario}: {what} at most {self.most:.2f} of {self.peer}'s"
 
 
+# CPU a request with 128m and with 256m.
+_OF_NGINX = {"small": (1, 0.85), "tls": (1, 0.8), "h2": (0.9, 0.7), "close": (1.1, 1), "tcp-small": (1.05, 1)}
+
 GOALS = [
-    Goal("small", "cpu", "nginx", 0.90),
-    Goal("small", "cpu", "haproxy", 0.80),
+    *(
+        Goal(scenario, "cpu", "nginx", most, memory)
+        for scenario, both in _OF_NGINX.items()
+        for memory, most in zip(("128m", "256m"), both, strict=True)
+    ),
     Goal("small", "half_p99", "nginx", 1.20),
-    Goal("close", "cpu", "nginx", 1.00),
-    Goal("tcp-small", "cpu", "nginx", 1.05),
     Goal("tcp-bulk", "cpu", "nginx", 0.75),
-    Goal("tls", "cpu", "nginx", 0.85),
     Goal("handshake", "cpu", "nginx", 0.90),
-    Goal("h2", "cpu", "haproxy", 1.00),
     Goal("h3", "cpu", "caddy", 0.70),
     Goal("files-10k", "cpu", "nginx", 1.20),
     Goal("files-1m", "cpu", "nginx", 1.20),

@@ -7,7 +7,6 @@ import shutil
 import socket
 import ssl
 import statistics
-import subprocess
 import tempfile
 import time
 from collections.abc import Callable
@@ -149,21 +148,12 @@ def _start(plan: SizePlan, peer: Peer, site: Site, cluster_port: int = 0) -> tup
 
 def _backend(plan: SizePlan, peer: Scrimp, site: Site, cluster_port: int) -> Process:
     """A backend in the cluster of the load balancer. Its application is there, but gets no requests."""
-    command = [peer.java, *jvm_options(peer.java, peer.jar, "backend", peer.archives), "-jar", str(peer.jar), "backend"]
+    options = peers_module.packaged_options(peer.java, peer.jar, "backend", site.directory / "scrimp.json", peer.archives)
+    command = [peer.java, *options, "-jar", str(peer.jar), "backend"]
     command += ["--join", f"127.0.0.1:{cluster_port}", "--admin-address", "127.0.0.1:0"]
     command += ["--app", f"idle={site.endpoints[0].rpartition(':')[2]},idle.example.com@{site.http_port}"]
     environment = peers_module.environment({"SCRIMP_BIND_ADDRESS": "127.0.0.1", "SCRIMP_PORT": "0"})
     return Process(command, plan.cpus.proxy, site.directory / "backend.log", environment)
-
-
-def jvm_options(java: str, jar: Path, role: str, archives: str | None) -> list[str]:
-    """What the program itself recommends. With less memory, it does not keep 10,000 idle connections by TLS."""
-    command = [java, "-jar", str(jar), "jvm-options", role, *(["--archive", archives] if archives else [])]
-    environment = peers_module.environment({"SCRIMP_LOAD_BALANCER_CONFIG_LIMITS_MEMORY": "192m"})
-    result = subprocess.run(command, capture_output=True, text=True, timeout=300, env=environment)
-    if result.returncode or result.stderr:
-        raise Failure(f"{' '.join(command)}: {result.stderr.strip()}")
-    return result.stdout.split()
 
 
 class _connections:

@@ -1,6 +1,5 @@
 """Which programs are needed, and the Debian package of each."""
 
-import glob
 import os
 import shutil
 import subprocess
@@ -11,6 +10,7 @@ PACKAGES = {
     "nginx": "nginx",
     "haproxy": "haproxy",
     "caddy": "caddy",
+    "traefik": None,
     "wrk": "wrk",
     "git": "git",
     "ip": "iproute2",
@@ -32,7 +32,8 @@ def path_of(tool: str) -> str:
     found = shutil.which(tool, path=_PATH)
     if not found:
         package = PACKAGES[tool]
-        raise Missing(f"{tool} is missing: apt-get install --no-install-recommends {package}")
+        how = f"apt-get install --no-install-recommends {package}" if package else "put its program into PATH"
+        raise Missing(f"{tool} is missing: {how}")
     return found
 
 
@@ -50,11 +51,13 @@ def java(chosen: str | None) -> str:
 
 def nginx_stream_module() -> str | None:
     """The module's file, None when nginx has it built in; refuses when there is neither."""
-    for directory in ("/usr/lib/nginx/modules", "/usr/share/nginx/modules", "/usr/lib64/nginx/modules"):
-        for module in glob.glob(os.path.join(directory, "ngx_stream_module.so")):
-            return module
-    if "--with-stream " in _nginx_build() + " ":
+    build = _nginx_build().split()
+    if "--with-stream" in build:
         return None
+    paths = dict(word.split("=", 1) for word in build if word.startswith("--") and "=" in word)
+    module = os.path.join(paths.get("--prefix", ""), paths.get("--modules-path", "modules"), "ngx_stream_module.so")
+    if os.path.exists(module):
+        return module
     raise Missing("nginx has no stream module: apt-get install --no-install-recommends libnginx-mod-stream")
 
 

@@ -80,7 +80,10 @@ public final class H1Resources implements EndpointConnections {
      */
     public static int headEnd(byte[] b, int from, int length) {
         for (int i = from; i < length; i++) {
-            if (b[i] == '\n' && i > 0) {
+            if (b[i] > '\r') {
+                // An empty line cannot end with the next byte either.
+                i++;
+            } else if (b[i] == '\n' && i > 0) {
                 byte before = b[i - 1];
                 if (before == '\n' || (before == '\r' && (i == 1 || b[i - 2] == '\n'))) {
                     return i + 1;

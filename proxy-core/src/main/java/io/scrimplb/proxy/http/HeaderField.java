@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.http;
 
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /** The header fields that a proxy treats specially. A kind is a number, so that a parsed head fits into arrays of numbers. */
@@ -58,97 +59,116 @@ public final class HeaderField {
 
     private static final String FORWARDED_FAMILY = "x-forwarded-";
 
-    /** The names of {@link #CLIENT_ADDRESS}, by their length. */
-    private static final String[][] CLIENT_ADDRESSES = byLength(
-            "cf-connecting-ip",
-            "cf-connecting-ipv6",
-            "cf-pseudo-ipv4",
-            "client-ip",
-            "cloudfront-viewer-address",
-            "do-connecting-ip",
-            "fastly-client-ip",
-            "fly-client-ip",
-            "forwarded-for",
-            "proxy-client-ip",
-            "true-client-ip",
-            "wl-proxy-client-ip",
-            "x-appengine-user-ip",
-            "x-azure-clientip",
-            "x-azure-socketip",
-            "x-client-ip",
-            "x-cluster-client-ip",
-            "x-envoy-external-address",
-            "x-original-forwarded-for",
-            "x-originating-ip",
-            "x-proxyuser-ip",
-            "x-remote-addr",
-            "x-remote-ip",
-            "x-true-ip");
+    /** @param guarded whether other spellings of the name are a {@link #LOOK_ALIKE} */
+    private record Name(String text, byte[] bytes, int kind, boolean guarded) {
+        /** Faster than {@link HeaderField#is}, above all without the JVM's optimizing compiler. */
+        boolean isAt(byte[] b, int offset) {
+            for (int i = 0; i < bytes.length; i++) {
+                byte c = b[offset + i];
+                if (c != bytes[i] && (c < 'A' || c > 'Z' || c + 32 != bytes[i])) {
+                    return false;
+                }
+            }
+            return true;
+        }
+    }
+
+    /** The names by their length. */
+    private static final Name[][] NAMES = new Name[26][0];
+
+    static {
+        plain(HOST, "host");
+        plain(CONNECTION, "connection");
+        plain(UPGRADE, "upgrade");
+        plain(EXPECT, "expect");
+        plain(TE, "te");
+        plain(TRAILER, "trailer");
+        plain(ACCEPT, "accept");
+        plain(USER_AGENT, "user-agent");
+        plain(AUTHORIZATION, "authorization");
+        plain(AUTHENTICATE, "www-authenticate", "proxy-authenticate");
+        plain(STRICT_TRANSPORT_SECURITY, "strict-transport-security");
+        plain(OTHER_FORWARDING, "forwarded");
+        // CGI would turn "proxy" into the variable HTTP_PROXY (httpoxy, CVE-2016-5385).
+        plain(HOP_BY_HOP, "keep-alive", "proxy-connection", "http2-settings", "proxy");
+        guarded(HOP_BY_HOP, "proxy-authorization");
+        guarded(CONTENT_LENGTH, "content-length");
+        guarded(TRANSFER_ENCODING, "transfer-encoding");
+        guarded(CDN_LOOP, "cdn-loop");
+        guarded(X_REAL_IP, "x-real-ip");
+        guarded(X_REQUEST_ID, "x-request-id");
+        guarded(X_FORWARDED_FOR, "x-forwarded-for");
+        guarded(X_FORWARDED_PROTO, "x-forwarded-proto");
+        guarded(X_FORWARDED_HOST, "x-forwarded-host");
+        guarded(X_FORWARDED_PORT, "x-forwarded-port");
+        guarded(
+                CLIENT_ADDRESS,
+                "cf-connecting-ip",
+                "cf-connecting-ipv6",
+                "cf-pseudo-ipv4",
+                "client-ip",
+                "cloudfront-viewer-address",
+                "do-connecting-ip",
+                "fastly-client-ip",
+                "fly-client-ip",
+                "forwarded-for",
+                "proxy-client-ip",
+                "true-client-ip",
+                "wl-proxy-client-ip",
+                "x-appengine-user-ip",
+                "x-azure-clientip",
+                "x-azure-socketip",
+                "x-client-ip",
+                "x-cluster-client-ip",
+                "x-envoy-external-address",
+                "x-original-forwarded-for",
+                "x-originating-ip",
+                "x-proxyuser-ip",
+                "x-remote-addr",
+                "x-remote-ip",
+                "x-true-ip");
+    }
 
     private HeaderField() {}
 
-    private static String[][] byLength(String... names) {
-        int longest = 0;
+    private static void plain(int kind, String... names) {
+        add(kind, false, names);
+    }
+
+    private static void guarded(int kind, String... names) {
+        add(kind, true, names);
+    }
+
+    private static void add(int kind, boolean guarded, String[] names) {
         for (String name : names) {
-            longest = Math.max(longest, name.length());
+            Name[] row = Arrays.copyOf(NAMES[name.length()], NAMES[name.length()].length + 1);
+            row[row.length - 1] = new Name(name, name.getBytes(StandardCharsets.US_ASCII), kind, guarded);
+            NAMES[name.length()] = row;
         }
-        String[][] table = new String[longest + 1][0];
-        for (String name : names) {
-            String[] row = Arrays.copyOf(table[name.length()], table[name.length()].length + 1);
-            row[row.length - 1] = name;
-            table[name.length()] = row;
-        }
-        return table;
     }
 
     /** The kind of a field name. Ignores case. */
     public static int kind(byte[] b, int offset, int length) {
-        int known = named(b, offset, length);
-        return known == OTHER ? family(b, offset, length) : known;
-    }
-
-    private static int named(byte[] b, int offset, int length) {
-        return switch (length) {
-            case 2 -> is(b, offset, "te") ? TE : OTHER;
-            case 4 -> is(b, offset, "host") ? HOST : OTHER;
-            // CGI would turn it into the variable HTTP_PROXY (httpoxy, CVE-2016-5385).
-            case 5 -> is(b, offset, "proxy") ? HOP_BY_HOP : OTHER;
-            case 6 -> is(b, offset, "expect") ? EXPECT : is(b, offset, "accept") ? ACCEPT : OTHER;
-            case 7 -> is(b, offset, "upgrade") ? UPGRADE : is(b, offset, "trailer") ? TRAILER : OTHER;
-            case 8 -> lookAlikeOr(b, offset, "cdn-loop", CDN_LOOP);
-            case 9 -> is(b, offset, "forwarded") ? OTHER_FORWARDING : lookAlikeOr(b, offset, "x-real-ip", X_REAL_IP);
-            case 10 -> ofLength10(b, offset);
-            case 12 -> lookAlikeOr(b, offset, "x-request-id", X_REQUEST_ID);
-            case 13 -> is(b, offset, "authorization") ? AUTHORIZATION : OTHER;
-            case 14 ->
-                is(b, offset, "content-length")
-                        ? CONTENT_LENGTH
-                        : is(b, offset, "http2-settings") ? HOP_BY_HOP : lookAlike(b, offset, "content-length");
-            case 15 -> lookAlikeOr(b, offset, "x-forwarded-for", X_FORWARDED_FOR);
-            case 16 -> ofLength16(b, offset);
-            case 17 ->
-                is(b, offset, "transfer-encoding")
-                        ? TRANSFER_ENCODING
-                        : lookAlike(b, offset, "transfer-encoding") == LOOK_ALIKE
-                                ? LOOK_ALIKE
-                                : lookAlikeOr(b, offset, "x-forwarded-proto", X_FORWARDED_PROTO);
-            case 18 -> is(b, offset, "proxy-authenticate") ? AUTHENTICATE : OTHER;
-            case 19 -> lookAlikeOr(b, offset, "proxy-authorization", HOP_BY_HOP);
-            case 25 -> is(b, offset, "strict-transport-security") ? STRICT_TRANSPORT_SECURITY : OTHER;
-            default -> OTHER;
-        };
-    }
-
-    /** Other fields that an application may believe: addresses of the client, and X-Forwarded-Prefix, -Ssl and so on. */
-    private static int family(byte[] b, int offset, int length) {
-        if (length < CLIENT_ADDRESSES.length) {
-            for (String name : CLIENT_ADDRESSES[length]) {
-                if (isAlike(b, offset, name)) {
-                    return is(b, offset, name) ? CLIENT_ADDRESS : LOOK_ALIKE;
+        // Every known name begins with a letter, which rules out most of them at once.
+        int first = length == 0 ? 0 : b[offset] | 0x20;
+        if (length < NAMES.length) {
+            for (Name name : NAMES[length]) {
+                if (name.bytes[0] != first) {
+                    continue;
+                }
+                if (name.isAt(b, offset)) {
+                    return name.kind;
+                }
+                if (name.guarded && isAlike(b, offset, name.text)) {
+                    return LOOK_ALIKE;
                 }
             }
         }
-        return length > FORWARDED_FAMILY.length() ? lookAlikeOr(b, offset, FORWARDED_FAMILY, OTHER_FORWARDING) : OTHER;
+        // X-Forwarded-Prefix, -Ssl and so on.
+        if (first == 'x' && length > FORWARDED_FAMILY.length() && isAlike(b, offset, FORWARDED_FAMILY)) {
+            return is(b, offset, FORWARDED_FAMILY) ? OTHER_FORWARDING : LOOK_ALIKE;
+        }
+        return OTHER;
     }
 
     /** Whether to keep a field that is named in {@code Connection}, so that clients cannot remove it. */
@@ -201,32 +221,6 @@ public final class HeaderField {
             }
         }
         return true;
-    }
-
-    private static int ofLength10(byte[] b, int offset) {
-        if (is(b, offset, "connection")) {
-            return CONNECTION;
-        }
-        return is(b, offset, "user-agent") ? USER_AGENT : is(b, offset, "keep-alive") ? HOP_BY_HOP : OTHER;
-    }
-
-    private static int ofLength16(byte[] b, int offset) {
-        if (is(b, offset, "proxy-connection")) {
-            return HOP_BY_HOP;
-        }
-        if (is(b, offset, "www-authenticate")) {
-            return AUTHENTICATE;
-        }
-        int kind = lookAlikeOr(b, offset, "x-forwarded-host", X_FORWARDED_HOST);
-        return kind == OTHER ? lookAlikeOr(b, offset, "x-forwarded-port", X_FORWARDED_PORT) : kind;
-    }
-
-    private static int lookAlikeOr(byte[] b, int offset, String word, int kind) {
-        return is(b, offset, word) ? kind : lookAlike(b, offset, word);
-    }
-
-    private static int lookAlike(byte[] b, int offset, String word) {
-        return isAlike(b, offset, word) ? LOOK_ALIKE : OTHER;
     }
 
     /**

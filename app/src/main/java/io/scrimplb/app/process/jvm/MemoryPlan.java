@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * @param heapBytes limit of the heap
  * @param bufferBytes limit of buffers outside the heap
  * @param youngBytes part of the heap for new objects; 0 for a fifth. All of it is in use soon, even if little happens
- * @param optimizing whether the JVM may use its optimizing compiler, which takes 10 MB and more
+ * @param optimizing whether the JVM may use its optimizing compiler, which takes 20 MB under load
  */
 public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
     private static final long MB = 1L << 20;
@@ -27,7 +27,31 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final long LEAST_AUTOMATIC = 128 * MB;
 
     /** From here on, the optimizing compiler is worth its memory. */
-    private static final long OPTIMIZING_FROM = 256 * MB;
+    private static final long OPTIMIZING_FROM = 192 * MB;
+
+    /** Without the optimizing compiler, the quick one inlines more than it does as a first stage. */
+    private static final List<String> QUICK = List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:C1InlineStackLimit=15",
+            "-XX:C1MaxInlineSize=50",
+            "-XX:C1MaxTrivialSize=12");
+
+    /**
+     * Keeps each compilation of the optimizing compiler small. Forwarding consists of many short methods without long loops. With the JVM's
+     * own settings they are compiled again and again as parts of their callers, which takes four times as long and three times the memory.
+     * Until then they run in their slowest compiled form, and after each new kind of traffic again.
+     */
+    private static final List<String> OPTIMIZING = List.of(
+            "-XX:TieredStopAtLevel=4",
+            "-XX:CICompilerCount=2",
+            "-XX:MaxInlineLevel=7",
+            "-XX:FreqInlineSize=120",
+            "-XX:InlineSmallCode=1000",
+            "-XX:LoopUnrollLimit=0",
+            "-XX:LoopOptsCount=5",
+            "-XX:-DoEscapeAnalysis",
+            "-XX:MaxNodeLimit=25000",
+            "-XX:NodeLimitFudgeFactor=1000");
 
     /** What the native library of QUIC and the classes of HTTP/3 have resident. */
     private static final long HTTP3_BYTES = 8 * MB;
@@ -104,9 +128,9 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:MarkSweepDeadRatio=0",
                 "-Xss256k",
                 "-XX:MaxDirectMemorySize=" + bufferBytes / MB + "m",
-                "-XX:TieredStopAtLevel=" + (optimizing ? 4 : 1),
                 "-XX:TrimNativeHeapInterval=5000",
                 "-XX:-UsePerfData"));
+        options.addAll(optimizing ? OPTIMIZING : QUICK);
         if (youngBytes > 0) {
             options.add("-Xmn" + youngBytes / MB + "m");
         }

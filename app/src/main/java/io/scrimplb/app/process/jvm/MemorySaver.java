@@ -1,16 +1,16 @@
 package io.scrimplb.app.process.jvm;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.membership.Role;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.lang.reflect.Method;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import javax.management.JMException;
-import javax.management.ObjectName;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,11 +53,13 @@ public final class MemorySaver {
             if (!plan.optimizing()) {
                 excludeOptimizingCompiler();
             }
+            TimeUnit.SECONDS.sleep(TRIM_SECONDS);
+            shrinkHeap();
             while (true) {
+                command("System.trim_native_heap");
                 TimeUnit.SECONDS.sleep(TRIM_SECONDS);
-                command("systemTrimNativeHeap");
             }
-        } catch (JMException | IOException e) {
+        } catch (ReflectiveOperationException | IOException | RuntimeException e) {
             log.debug("this JVM cannot save memory", e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -65,22 +67,34 @@ public final class MemorySaver {
     }
 
     /** The command reads its instructions from a file. */
-    private static void excludeOptimizingCompiler() throws IOException, JMException {
+    private static void excludeOptimizingCompiler() throws IOException, ReflectiveOperationException {
         Path file = Files.createTempFile("scrimp-compiler", ".json");
         try {
             Files.writeString(file, NO_OPTIMIZING_COMPILER);
-            command("compilerDirectivesAdd", file.toString());
+            command("Compiler.directives_add \"" + file + "\"");
         } finally {
             Files.delete(file);
         }
     }
 
-    private static void command(String name, String... arguments) throws JMException {
-        ManagementFactory.getPlatformMBeanServer()
-                .invoke(
-                        new ObjectName("com.sun.management:type=DiagnosticCommand"),
-                        name,
-                        new Object[] {arguments},
-                        new String[] {String[].class.getName()});
+    /**
+     * The heap keeps the size that the start has given it, and all of it is in use soon. One full collection returns the rest, and the heap
+     * grows in smaller steps from then on.
+     */
+    private static void shrinkHeap() {
+        HotSpotDiagnosticMXBean jvm = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        jvm.setVMOption("MinHeapFreeRatio", "20");
+        jvm.setVMOption("MaxHeapFreeRatio", "40");
+        System.gc();
+    }
+
+    /** Runs a line of {@code jcmd}. The public way leads through the server of JMX, which takes megabytes. The jar's manifest opens this one. */
+    private static void command(String line) throws ReflectiveOperationException {
+        Class<?> commands = Class.forName("com.sun.management.internal.DiagnosticCommandImpl");
+        Method instance = commands.getDeclaredMethod("getDiagnosticCommandMBean");
+        Method execute = commands.getDeclaredMethod("executeDiagnosticCommand", String.class);
+        instance.setAccessible(true);
+        execute.setAccessible(true);
+        execute.invoke(instance.invoke(null), line);
     }
 }
