@@ -15,6 +15,7 @@ import first_seconds
 import machine
 import syscalls
 import tools
+import tunnel
 from bench import FURTHER_ROUNDS_SECONDS, Bench, Plan, refuse_missing, time_limit_seconds
 from failure import Failure
 from peers import JAVA_OPTIONS, OTHERS, Peer, Scrimp
@@ -31,7 +32,7 @@ def main(arguments: list[str]) -> int:
     for signal_ in (signal.SIGTERM, signal.SIGHUP, signal.SIGALRM, signal.SIGINT):
         signal.signal(signal_, _end)
     # The command for everything is the one without a word.
-    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small", "auth")
+    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small", "auth", "tunnel")
     if not arguments or arguments[0] not in (*commands, "-h", "--help"):
         arguments = ["measure", *arguments]
     options = _parser().parse_args(arguments)
@@ -54,7 +55,7 @@ def _end(number: int, _frame: object) -> None:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="run", description="Compares Scrimp LB with other proxies on this machine.")
-    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small,auth}")
+    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small,auth,tunnel}")
 
     measure = commands.add_parser("measure", help="measure and print the tables (the default)")
     measure.set_defaults(command=_measure)
@@ -100,6 +101,10 @@ def _parser() -> argparse.ArgumentParser:
     _add_programs(logins)
     logins.add_argument("--rounds", type=_positive, default=7, help="of each kind (default %(default)s)")
     logins.add_argument("--warmup", type=_positive, default=40, help="seconds of load before (default %(default)s)")
+
+    tunnels = commands.add_parser("tunnel", help="what a tunnel carries, compared to a direct way with TLS")
+    tunnels.set_defaults(command=_tunnel)
+    _add_programs(tunnels)
     return parser
 
 
@@ -264,6 +269,10 @@ def _auth(options: argparse.Namespace) -> None:
     cpus = machine.choose_cpus(options.proxy_cpu, options.load_cpu)
     for peer in _ours(options, options.warmup):
         auth.measure(peer, options.rounds, cpus, _say)
+
+
+def _tunnel(options: argparse.Namespace) -> None:
+    _say(tunnel.table(tools.java(options.java), dict(_jars(options)), _say))
 
 
 def _syscalls(options: argparse.Namespace) -> None:

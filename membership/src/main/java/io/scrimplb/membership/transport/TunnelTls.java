@@ -68,7 +68,8 @@ final class TunnelTls {
                         Tunnels.PROTOCOL))
                 .build();
         try {
-            return context.newEngine(ByteBufAllocator.DEFAULT);
+            // The engine of a handler decrypts several records in one call, and takes parts of records.
+            return context.newHandler(ByteBufAllocator.DEFAULT).engine();
         } finally {
             // The engine holds it from now on.
             ReferenceCountUtil.release(context);

@@ -7,7 +7,6 @@ import io.netty.channel.ChannelOption;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.ConnectFailures;
 import io.scrimplb.proxy.transport.Dial;
@@ -39,6 +38,7 @@ final class AgentConnection extends TunnelConnection {
     private final BooleanSupplier full;
     private final Supplier<AgentFlows> flows;
     private final Runnable changed;
+    private int lastId;
     private boolean goneAway;
 
     /**
@@ -86,10 +86,12 @@ final class AgentConnection extends TunnelConnection {
 
     @Override
     void head(int streamId, Http2Headers head) {
-        if (streams().containsKey(streamId)) {
+        if (streamId <= lastId) {
             return;
         }
-        if (full.getAsBoolean()) {
+        lastId = streamId;
+        add(streamId);
+        if (streams().size() > MAX_STREAMS || full.getAsBoolean()) {
             refuse(streamId, TunnelConnectError.FULL);
             return;
         }
@@ -119,8 +121,10 @@ final class AgentConnection extends TunnelConnection {
     }
 
     private void refuse(int streamId, TunnelConnectError why) {
-        if (wanted(streamId) != null) {
-            writeHead(streamId, new DefaultHttp2Headers().status(why.status), true);
+        WireStream stream = wanted(streamId);
+        if (stream != null) {
+            writer.head(streamId, new DefaultHttp2Headers().status(why.status), true);
+            stream.close();
         }
     }
 
@@ -155,14 +159,14 @@ final class AgentConnection extends TunnelConnection {
 
     /** Tells the load balancer that a stream is connected. */
     private void accept(int streamId, TunnelStream own) {
-        Http2Stream stream = wanted(streamId);
+        WireStream stream = wanted(streamId);
         if (stream == null) {
             own.ended(new TunnelException("the load balancer has given up"), true);
         } else if (own.isClosed()) {
             abort(stream);
         } else {
-            add(own, stream);
-            writeHead(streamId, new DefaultHttp2Headers().status(CONNECTED), false);
+            own.begin(stream);
+            writer.head(streamId, new DefaultHttp2Headers().status(CONNECTED), false);
             own.connected();
         }
     }
@@ -187,12 +191,12 @@ final class AgentConnection extends TunnelConnection {
     }
 
     /** Null if the load balancer has given up. */
-    private @Nullable Http2Stream wanted(int streamId) {
-        return channel.isActive() ? codec.connection().stream(streamId) : null;
+    private @Nullable WireStream wanted(int streamId) {
+        return channel.isActive() ? streams().get(streamId) : null;
     }
 
-    private void join(Http2Stream stream, Channel application) {
-        StreamChannel client = channelFor(stream.id());
+    private void join(WireStream stream, Channel application) {
+        StreamChannel client = channelFor(stream.id);
         EventLoops.limitBuffers(client);
         // The relay turns both on. What arrives before must neither be lost nor close a channel.
         for (Channel side : List.of(client, application)) {
@@ -216,7 +220,7 @@ final class AgentConnection extends TunnelConnection {
 
         @Override
         public void channelActive(ChannelHandlerContext ctx) {
-            Http2Stream stream = wanted(streamId);
+            WireStream stream = wanted(streamId);
             if (stream == null) {
                 ctx.close();
             } else {

@@ -1,7 +1,8 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
+import io.netty.buffer.UnpooledByteBufAllocator;
+import io.scrimplb.proxy.transport.TightAllocator;
 import java.util.ArrayDeque;
 import org.jspecify.annotations.Nullable;
 
@@ -15,10 +16,10 @@ final class ByteQueue {
 
     private final ArrayDeque<ByteBuf> buffers = new ArrayDeque<>(2);
 
-    /** Adds a copy. The bytes may be a small part of a large buffer, which must not be kept. */
-    void copy(ByteBuf bytes, ByteBufAllocator allocator) {
-        if (!append(bytes)) {
-            buffers.add(allocator.directBuffer(bytes.readableBytes()).writeBytes(bytes));
+    /** Adds a copy of the next bytes. They may be a small part of a large buffer, which must not be kept. */
+    void copy(ByteBuf bytes, int length) {
+        if (!append(bytes, length)) {
+            buffers.add(TightAllocator.INSTANCE.directBuffer(length).writeBytes(bytes, length));
         }
     }
 
@@ -26,7 +27,7 @@ final class ByteQueue {
     void take(ByteQueue others) {
         // Removed only afterwards, so that each buffer has an owner if there is no memory to append it.
         for (ByteBuf next = others.buffers.peek(); next != null; next = others.buffers.peek()) {
-            if (append(next)) {
+            if (append(next, next.readableBytes())) {
                 next.release();
             } else {
                 buffers.add(next);
@@ -35,12 +36,21 @@ final class ByteQueue {
         }
     }
 
-    private boolean append(ByteBuf bytes) {
+    private boolean append(ByteBuf bytes, int length) {
         ByteBuf last = buffers.peekLast();
         if (last == null || last.readableBytes() >= SHORT_BYTES) {
             return false;
         }
-        last.writeBytes(bytes);
+        if (last.writableBytes() < length) {
+            // Not pooled: a pool would keep what stalled streams once took, and lack it for everything else.
+            int capacity = Math.max(last.readableBytes() + length, Math.min(2 * last.readableBytes(), SHORT_BYTES));
+            ByteBuf wider =
+                    UnpooledByteBufAllocator.DEFAULT.directBuffer(capacity).writeBytes(last);
+            buffers.removeLast().release();
+            buffers.add(wider);
+            last = wider;
+        }
+        last.writeBytes(bytes, length);
         return true;
     }
 

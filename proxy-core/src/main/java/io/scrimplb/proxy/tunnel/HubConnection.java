@@ -2,12 +2,11 @@ package io.scrimplb.proxy.tunnel;
 
 import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;
-import io.netty.handler.codec.http2.Http2Connection;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.netty.handler.codec.http2.Http2Stream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 
 /** A connection of a tunnel at the load balancer, which opens the streams. Used on the thread of the tunnels. */
@@ -25,6 +24,8 @@ final class HubConnection extends TunnelConnection {
 
     private final Consumer<HubConnection> changed;
     private long slot = -1;
+    private long allowedStreams = MAX_STREAMS;
+    private int nextId = 1;
     private int questions;
     private boolean retired;
 
@@ -45,7 +46,7 @@ final class HubConnection extends TunnelConnection {
     }
 
     boolean hasRoom() {
-        return isReady() && streams().size() < MAX_STREAMS && own().canOpenStream();
+        return isReady() && streams().size() < allowedStreams && nextId > 0;
     }
 
     /** A new stream goes to the connection with the least. So small requests avoid one that carries a download. */
@@ -56,42 +57,37 @@ final class HubConnection extends TunnelConnection {
     /** Asks the backend to connect a stream to one of its endpoints. There has to be room. */
     void open(TunnelStream stream, TunnelTarget target) {
         stream.target(target);
-        int id = own().incrementAndGetNextStreamId();
+        int id = nextId;
+        nextId += 2;
         Http2Headers head = new DefaultHttp2Headers().method(target.method()).authority(target.authority());
-        writeHead(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
-        Http2Stream opened = codec.connection().stream(id);
-        if (opened == null) {
-            stream.ended(TunnelConnectError.full(), true);
-        } else {
-            add(stream, opened);
-        }
+        writer.head(id, target.udp() ? head.setLong(DatagramFrames.FLOW_FIELD, stream.flow()) : head, false);
+        stream.begin(add(id));
         if (id >= MANY_STREAMS) {
             goAway();
         }
-    }
-
-    private Http2Connection.Endpoint<?> own() {
-        return codec.connection().local();
     }
 
     /** Opens no more streams, and closes when the present ones have ended. */
     void retire() {
         if (!retired) {
             retired = true;
-            streams().values().forEach(TunnelStream::goingAway);
+            for (WireStream stream : streams().values()) {
+                if (stream.owner != null) {
+                    stream.owner.goingAway();
+                }
+            }
         }
     }
 
     /** Takes back the streams that the backend has not connected yet, so that they can be opened elsewhere. */
     List<TunnelStream> takeConnecting() {
         List<TunnelStream> taken = new ArrayList<>();
-        for (int id : List.copyOf(streams().keySet())) {
-            TunnelStream stream = streams().get(id);
-            if (stream != null && stream.isConnecting()) {
-                streams().remove(id);
-                stream.leave();
-                taken.add(stream);
-                abort(codec.connection().stream(id));
+        for (WireStream stream : List.copyOf(streams().values())) {
+            TunnelStream owner = stream.owner;
+            if (owner != null && owner.isConnecting()) {
+                owner.leave();
+                taken.add(owner);
+                abort(stream);
             }
         }
         return taken;
@@ -120,6 +116,8 @@ final class HubConnection extends TunnelConnection {
     @Override
     void settings(Http2Settings theirs) {
         asked();
+        allowedStreams =
+                Math.min(MAX_STREAMS, Objects.requireNonNullElse(theirs.maxConcurrentStreams(), allowedStreams));
         if (slot < 0) {
             Long said = theirs.get(SLOT_SETTING);
             if (said == null) {
@@ -133,8 +131,9 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     void head(int streamId, Http2Headers head) {
-        TunnelStream stream = streams().get(streamId);
-        if (stream == null || stream.isConnected()) {
+        WireStream wire = streams().get(streamId);
+        TunnelStream stream = wire == null ? null : wire.owner;
+        if (wire == null || stream == null || stream.isConnected()) {
             return;
         }
         if (head.status() != null && AgentConnection.CONNECTED.contentEquals(head.status())) {
@@ -144,7 +143,7 @@ final class HubConnection extends TunnelConnection {
             }
         } else {
             stream.ended(TunnelConnectError.failureOf(head.status()), true);
-            abort(codec.connection().stream(streamId));
+            abort(wire);
         }
     }
 

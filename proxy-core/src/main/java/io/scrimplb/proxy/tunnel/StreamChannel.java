@@ -215,14 +215,17 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
         if (to == null) {
             throw new ClosedChannelException();
         }
-        List<Object> flushed = new ArrayList<>(queue.size());
-        queue.forEachFlushedMessage(flushed::add);
-        if (flushed.size() > passedOn) {
-            List<ByteBuf> fresh = new ArrayList<>(flushed.size() - passedOn);
-            for (Object buffer : flushed.subList(passedOn, flushed.size())) {
-                fresh.add(((ByteBuf) buffer).retainedDuplicate());
+        List<ByteBuf> fresh = new ArrayList<>(2);
+        queue.forEachFlushedMessage(new ChannelOutboundBuffer.MessageProcessor() {
+            private int index;
+
+            @Override
+            public boolean processMessage(Object buffer) {
+                return index++ < passedOn || fresh.add(((ByteBuf) buffer).retain());
             }
-            passedOn = flushed.size();
+        });
+        if (!fresh.isEmpty()) {
+            passedOn += fresh.size();
             to.write(fresh);
         }
     }

@@ -43,6 +43,11 @@ final class StreamWindow {
         this.sinceNanos = nowNanos;
     }
 
+    /** Its present size. */
+    int bytes() {
+        return bytes;
+    }
+
     /** Some bytes were read. Returns by how many the window grows. */
     int read(int count, long roundTripNanos, long nowNanos) {
         readBytes += count;

@@ -142,7 +142,7 @@ public final class TunnelAgent implements AutoCloseable {
 
     private long streams() {
         return connections.stream()
-                .mapToLong(connection -> connection.codec.connection().numActiveStreams())
+                .mapToLong(connection -> connection.streams().size())
                 .sum();
     }
 

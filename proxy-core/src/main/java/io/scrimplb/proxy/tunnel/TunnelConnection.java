@@ -1,21 +1,15 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
-import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
-import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
-import io.netty.handler.codec.http2.Http2Connection;
-import io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2FrameAdapter;
 import io.netty.handler.codec.http2.Http2Headers;
-import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
-import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.handler.ssl.SslHandler;
 import io.netty.util.collection.IntObjectHashMap;
 import io.netty.util.collection.IntObjectMap;
 import io.scrimplb.proxy.transport.EventLoops;
@@ -60,53 +54,58 @@ abstract class TunnelConnection {
     private static final Logger log = LoggerFactory.getLogger(TunnelConnection.class);
 
     final Channel channel;
-    final TunnelCodec codec;
-    final ChannelHandlerContext context;
+    final TunnelWriter writer;
+    private final TunnelReader reader;
+    private final boolean backend;
     private final StreamWindow.Budget budget;
-    private final Http2Error abortCode;
     private final int pingTicks;
-    private final IntObjectMap<TunnelStream> streams = new IntObjectHashMap<>();
+    private final IntObjectMap<WireStream> streams = new IntObjectHashMap<>();
     private final List<TunnelStream> withNewBytes = new ArrayList<>();
     private long roundTripNanos = Long.MAX_VALUE;
     private long recentBytes;
+
+    /** Since the window of the connection was last renewed. */
+    private int receivedBytes;
+
     private int ticks;
     private int silentTicks;
 
     /** When the last ping was written. */
     private int pingedAtTicks;
 
-    private boolean pingWaits;
-    private boolean flushScheduled;
+    private boolean goingAway;
 
     /**
-     * Adds the handlers to an active channel, and sends the first frames.
+     * Adds its handler to an active channel, and sends the first frames.
      *
      * @param backend whether this side is the backend
+     * @param own settings besides those that both sides send
      * @param pingTicks between two pings of this side
      */
     TunnelConnection(Channel channel, boolean backend, Http2Settings own, int pingTicks, StreamWindow.Budget budget) {
         this.channel = channel;
+        this.backend = backend;
         this.budget = budget;
         this.pingTicks = pingTicks;
-        // An endpoint's last words are worth reading; those of a client that is gone are not.
-        this.abortCode = backend ? Http2Error.CONNECT_ERROR : Http2Error.CANCEL;
-        this.codec = TunnelCodec.of(backend, own, new Frames());
         EventLoops.limitBuffers(channel);
-        channel.pipeline().addLast(new Reads(), codec, new Faults());
-        this.context = channel.pipeline().context(codec);
-        codec.connection().addListener(new Http2ConnectionAdapter() {
-            @Override
-            public void onStreamClosed(Http2Stream stream) {
-                TunnelStream gone = streams.remove(stream.id());
-                if (gone != null) {
-                    gone.ended(TunnelException.missing("its tunnel was lost"), false);
-                }
-            }
-        });
+        SslHandler tls = channel.pipeline().get(SslHandler.class);
+        if (tls != null) {
+            // The writer has gathered the frames already.
+            tls.setWrapDataSize(0);
+        }
+        this.writer = new TunnelWriter(channel);
+        this.reader = new TunnelReader(backend, new Frames(), this::data);
+        channel.pipeline().addLast(new Events());
         Future<?> ticking =
                 channel.eventLoop().scheduleWithFixedDelay(this::tick, TICK_MILLIS, TICK_MILLIS, TimeUnit.MILLISECONDS);
         channel.closeFuture().addListener(closed -> ticking.cancel(false));
-        consume(codec.connection().connectionStream(), 0, CONNECTION_WINDOW_BYTES);
+        if (!backend) {
+            writer.preface();
+        }
+        writer.settings(own.initialWindowSize(StreamWindow.FIRST_BYTES)
+                .maxFrameSize(TunnelWriter.MAX_FRAME_BYTES)
+                .maxHeaderListSize(TunnelReader.MAX_CONTROL_BYTES));
+        writer.windowUpdate(0, CONNECTION_WINDOW_BYTES);
         ping();
     }
 
@@ -137,128 +136,96 @@ abstract class TunnelConnection {
         return recentBytes;
     }
 
+    /** Counts bytes that were sent or received. */
+    final void count(int bytes) {
+        recentBytes += bytes;
+    }
+
     /** The open streams by id. */
-    final IntObjectMap<TunnelStream> streams() {
+    final IntObjectMap<WireStream> streams() {
         return streams;
     }
 
-    final void add(TunnelStream own, Http2Stream stream) {
-        streams.put(stream.id(), own);
-        own.begin(this, stream, new StreamWindow(budget, System.nanoTime()));
+    final WireStream add(int streamId) {
+        WireStream stream = new WireStream(streamId, this, new StreamWindow(budget, System.nanoTime()));
+        streams.put(streamId, stream);
+        return stream;
     }
 
-    final void writeHead(int streamId, Http2Headers head, boolean ends) {
-        codec.encoder().writeHeaders(context, streamId, head, 0, ends, context.newPromise());
-        flushSoon();
-    }
-
-    /** Takes ownership of the bytes. */
-    final ChannelFuture write(Http2Stream stream, ByteBuf bytes, boolean ends) {
-        recentBytes += bytes.readableBytes();
-        flushSoon();
-        return codec.encoder().writeData(context, stream.id(), bytes, 0, ends, context.newPromise());
-    }
-
-    /** Lets the other side send as many bytes as were read, and {@code more}. */
-    final void consume(Http2Stream stream, int bytes, int more) {
-        Http2LocalFlowController windows = codec.connection().local().flowController();
-        try {
-            boolean sent = windows.consumeBytes(stream, bytes);
-            if (more > 0) {
-                windows.incrementWindowSize(stream, more);
-            }
-            if (sent || more > 0) {
-                flushSoon();
-            }
-        } catch (Http2Exception e) {
-            codec.onError(context, true, e);
-        }
-    }
-
-    final void abort(Http2Stream stream) {
-        reset(stream, abortCode);
-    }
-
-    final void reset(Http2Stream stream, Http2Error code) {
-        codec.resetStream(context, stream.id(), code.code(), context.newPromise());
-        flushSoon();
+    final void abort(WireStream stream) {
+        // An endpoint's last words are worth reading; those of a client that is gone are not.
+        stream.reset(backend ? Http2Error.CONNECT_ERROR : Http2Error.CANCEL);
     }
 
     /** Tells the other side that this one stops soon. Streams go on, also those that are on their way. */
     final void goAway() {
-        Http2Connection state = codec.connection();
-        if (!state.goAwaySent()) {
-            int last = state.isServer() ? Integer.MAX_VALUE : 0;
-            codec.goAway(context, last, Http2Error.NO_ERROR.code(), Unpooled.EMPTY_BUFFER, context.newPromise());
-            flushSoon();
+        if (!goingAway) {
+            goingAway = true;
+            writer.goAway(backend ? Integer.MAX_VALUE : 0);
         }
     }
 
     /** Closes the connection without waiting for anything. */
     final void cut() {
+        reader.stop();
         LingeringClose.reset(channel);
-    }
-
-    /** After the tasks that wait now, so that the frames of many streams leave together. */
-    private void flushSoon() {
-        if (!flushScheduled) {
-            flushScheduled = true;
-            channel.eventLoop().execute(() -> {
-                flushScheduled = false;
-                flushNow();
-            });
-        }
-    }
-
-    final void flushNow() {
-        codec.flush(context);
     }
 
     /** Called every {@link #TICK_MILLIS}. */
     void tick() {
         recentBytes /= 2;
         ticks++;
-        if (++silentTicks >= DEAD_TICKS || (pingWaits && ticks - pingedAtTicks >= UNREAD_TICKS)) {
+        if (++silentTicks >= DEAD_TICKS || (writer.pingWaits() && ticks - pingedAtTicks >= UNREAD_TICKS)) {
             cut();
-        } else if (ticks % pingTicks == 0 && !pingWaits) {
+        } else if (ticks % pingTicks == 0 && !writer.pingWaits()) {
             ping();
         }
     }
 
     /** Also keeps a NAT from forgetting the connection. */
     private void ping() {
-        pingWaits = true;
         pingedAtTicks = ticks;
-        codec.encoder()
-                .writePing(context, false, System.nanoTime(), context.newPromise())
-                .addListener(sent -> pingWaits = false);
-        flushSoon();
+        writer.ping(System.nanoTime());
+    }
+
+    /** Frames of a stream that was reset are still on their way. They get no answer, which a side that does not read could pile up. */
+    private void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception {
+        receivedBytes += length;
+        if (receivedBytes >= CONNECTION_WINDOW_BYTES / 2) {
+            writer.windowUpdate(0, receivedBytes);
+            receivedBytes = 0;
+        }
+        WireStream stream = streams.get(streamId);
+        if (stream == null) {
+            return;
+        }
+        stream.receives(length);
+        TunnelStream owner = stream.owner;
+        if (owner == null || !owner.isConnected()) {
+            return;
+        }
+        count(length);
+        try {
+            if (length > 0 && owner.received(bytes, length)) {
+                withNewBytes.add(owner);
+            }
+        } catch (OutOfMemoryError e) {
+            // Only this stream fails, not all that share its connection.
+            owner.ended(new TunnelException("there is no memory for its bytes"), true);
+            abort(stream);
+            return;
+        }
+        if (ends) {
+            owner.inputEnded();
+            stream.endInput();
+        }
     }
 
     private final class Frames extends Http2FrameAdapter {
         @Override
-        public int onDataRead(ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean ends) {
-            TunnelStream stream = streams.get(streamId);
-            if (stream == null || !stream.isConnected() || stream.isClosed()) {
-                return data.readableBytes() + padding;
-            }
-            recentBytes += data.readableBytes();
-            int length = data.readableBytes();
-            try {
-                // Not pooled: a pool would keep what stalled streams once took, and lack it for everything else.
-                if (length > 0 && stream.received(data, UnpooledByteBufAllocator.DEFAULT)) {
-                    withNewBytes.add(stream);
-                }
-            } catch (OutOfMemoryError e) {
-                // Only this stream fails, not all that share its connection.
-                stream.ended(new TunnelException("there is no memory for its bytes"), true);
-                abort(codec.connection().stream(streamId));
-                return length + padding;
-            }
-            if (ends) {
-                stream.inputEnded();
-            }
-            return padding;
+        public void onHeadersRead(
+                ChannelHandlerContext ctx, int streamId, Http2Headers head, int padding, boolean ends) {
+            head(streamId, head);
         }
 
         @Override
@@ -275,20 +242,37 @@ abstract class TunnelConnection {
         }
 
         @Override
-        public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long code) {
-            TunnelStream stream = streams.get(streamId);
+        public void onWindowUpdateRead(ChannelHandlerContext ctx, int streamId, int bytes) {
+            WireStream stream = streams.get(streamId);
             if (stream != null) {
-                stream.ended(new TunnelException("reset behind its tunnel"), code == Http2Error.CANCEL.code());
+                stream.widen(bytes);
+            } else if (streamId == 0) {
+                writer.widen(bytes);
+            }
+        }
+
+        @Override
+        public void onRstStreamRead(ChannelHandlerContext ctx, int streamId, long code) {
+            WireStream stream = streams.get(streamId);
+            if (stream != null) {
+                if (stream.owner != null) {
+                    stream.owner.ended(
+                            new TunnelException("reset behind its tunnel"), code == Http2Error.CANCEL.code());
+                }
+                stream.close();
             }
         }
 
         @Override
         public void onSettingsRead(ChannelHandlerContext ctx, Http2Settings theirs) {
+            writer.accept(theirs);
+            streams.values().forEach(writer::schedule);
             settings(theirs);
         }
 
         @Override
         public void onPingRead(ChannelHandlerContext ctx, long data) {
+            writer.answerPing(data);
             pinged();
         }
 
@@ -303,24 +287,40 @@ abstract class TunnelConnection {
         }
     }
 
-    /** Before the codec. */
-    private final class Reads extends ChannelInboundHandlerAdapter {
+    private final class Events extends ChannelInboundHandlerAdapter {
         @Override
-        public void channelRead(ChannelHandlerContext ctx, Object message) {
+        public void channelRead(ChannelHandlerContext ctx, Object message) throws Http2Exception {
             silentTicks = 0;
-            ctx.fireChannelRead(message);
+            ByteBuf bytes = (ByteBuf) message;
+            try {
+                reader.read(ctx, bytes);
+            } finally {
+                bytes.release();
+            }
         }
 
         @Override
         public void channelReadComplete(ChannelHandlerContext ctx) {
-            withNewBytes.forEach(TunnelStream::passOn);
+            for (TunnelStream stream : withNewBytes) {
+                stream.passOn();
+            }
             withNewBytes.clear();
-            ctx.fireChannelReadComplete();
         }
-    }
 
-    /** Behind the codec. */
-    private final class Faults extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelWritabilityChanged(ChannelHandlerContext ctx) {
+            if (channel.isWritable()) {
+                writer.flushSoon();
+            }
+        }
+
+        @Override
+        public void channelInactive(ChannelHandlerContext ctx) {
+            reader.stop();
+            List.copyOf(streams.values()).forEach(WireStream::close);
+        }
+
+        /** After any fault, a new connection is quickest. */
         @Override
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             log.debug("the tunnel with {} failed: {}", channel.remoteAddress(), cause.toString());

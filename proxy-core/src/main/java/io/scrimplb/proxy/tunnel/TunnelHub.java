@@ -184,7 +184,7 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
     }
 
     private TunnelStream open(StreamChannel channel, InetSocketAddress endpoint, boolean udp, long flow) {
-        TunnelStream stream = new TunnelStream(channel, task -> loop().execute(task));
+        TunnelStream stream = new TunnelStream(channel, loopOr(channel.eventLoop()));
         stream.flow(flow);
         run(() -> tunnel(TunnelAddress.backendOf(endpoint.getAddress())).open(stream, TunnelTarget.of(endpoint, udp)));
         return stream;
@@ -239,6 +239,15 @@ public final class TunnelHub implements Dialer.Tunnels, AutoCloseable {
             return true;
         } catch (RejectedExecutionException e) {
             return false;
+        }
+    }
+
+    /** A stream of a closed hub never begins, and fails at its deadline. */
+    private EventLoop loopOr(EventLoop ifClosed) {
+        try {
+            return loop();
+        } catch (RejectedExecutionException e) {
+            return ifClosed;
         }
     }
 

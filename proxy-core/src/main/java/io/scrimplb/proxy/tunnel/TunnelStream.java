@@ -1,42 +1,35 @@
 package io.scrimplb.proxy.tunnel;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.ChannelFuture;
+import io.netty.channel.EventLoop;
 import io.netty.handler.codec.http2.Http2Error;
-import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.transport.Dialer;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
 
 /** The half of a stream that lives on the thread of the tunnels. {@link StreamChannel} is the other one. */
 final class TunnelStream {
     private final StreamChannel channel;
-    private final Executor tunnels;
+    private final EventLoop tunnels;
 
     /** Null until the stream has its place in a connection. */
-    private volatile @Nullable Binding binding;
+    private volatile @Nullable WireStream wire;
 
     private @Nullable ByteQueue arrived;
-    private @Nullable ChannelFuture lastWrite;
+
     private Runnable abandoned = () -> {};
     private volatile boolean waited;
     private TunnelTarget target = new TunnelTarget(0, 0);
     private long flow;
     private boolean connected;
     private boolean inputEnded;
-    private boolean outputEnded;
+
     private boolean closed;
     private boolean released;
 
-    private record Binding(TunnelConnection connection, Http2Stream stream, StreamWindow window) {}
-
     /** @param tunnels the thread of the tunnels */
-    TunnelStream(StreamChannel channel, Executor tunnels) {
+    TunnelStream(StreamChannel channel, EventLoop tunnels) {
         this.channel = channel;
         this.tunnels = tunnels;
     }
@@ -45,92 +38,73 @@ final class TunnelStream {
 
     /** Whether it got a connection without waiting for one, so that the endpoint had all the time to answer. */
     boolean hasBegunAtOnce() {
-        return binding != null && !waited;
+        return wire != null && !waited;
     }
 
     /** Sends buffers, and takes ownership of them. */
     void write(List<ByteBuf> buffers) {
-        if (!run(tunnels, () -> send(buffers))) {
+        if (tunnels.inEventLoop()) {
+            send(buffers);
+        } else if (!ask(() -> send(buffers))) {
             buffers.forEach(ByteBuf::release);
         }
     }
 
     /** The channel's handlers have taken so many bytes. */
     void read(int bytes) {
-        run(tunnels, () -> {
-            Binding at = binding;
-            if (at != null && !closed) {
-                int more = at.window().read(bytes, at.connection().roundTripNanos(), System.nanoTime());
-                at.connection().consume(at.stream(), bytes, more);
+        ask(() -> {
+            WireStream at = wire;
+            if (at != null) {
+                at.read(bytes);
             }
         });
     }
 
     void endOutput() {
-        run(tunnels, this::sendEnd);
+        ask(() -> {
+            WireStream at = wire;
+            if (at != null) {
+                at.endOutput();
+            }
+        });
     }
 
     /** @param resets whether the other side should see a failure */
     void close(boolean resets) {
-        run(tunnels, () -> channelClosed(resets));
+        ask(() -> channelClosed(resets));
     }
 
     // ---- the same on the thread of the tunnels
 
     private void send(List<ByteBuf> buffers) {
-        Binding at = binding;
-        for (ByteBuf buffer : buffers) {
-            // An empty buffer only asks when the others are sent.
-            if (at != null && !closed && !outputEnded && buffer.isReadable()) {
-                lastWrite = at.connection().write(at.stream(), buffer, false);
-            } else {
-                buffer.release();
-            }
-        }
-        int count = buffers.size();
-        afterWrites(() -> tell(() -> channel.written(count)));
-    }
-
-    private void sendEnd() {
-        Binding at = binding;
-        if (at != null && !closed && !outputEnded) {
-            outputEnded = true;
-            lastWrite = at.connection().write(at.stream(), Unpooled.EMPTY_BUFFER, true);
-        }
-    }
-
-    private void afterWrites(Runnable task) {
-        if (lastWrite == null) {
-            task.run();
+        WireStream at = wire;
+        if (at != null && !closed) {
+            at.send(buffers);
         } else {
-            lastWrite.addListener(done -> task.run());
+            buffers.forEach(ByteBuf::release);
+            sent(buffers.size());
         }
     }
 
     private void channelClosed(boolean resets) {
         released = true;
-        Binding at = binding;
+        WireStream at = wire;
         if (at == null) {
             closed = true;
             abandoned.run();
             return;
         }
-        at.window().close();
-        if (closed) {
-            return;
+        at.window.close();
+        if (at.hasUnsentBytes()) {
+            // The last words of a side that resets, such as the answer to an upload that it refuses, go first.
+            at.connection.writer.flush();
         }
-        // The last words of a side that resets, such as the answer to an upload that it refuses, go first.
-        at.connection().flushNow();
-        if (resets || (lastWrite != null && !lastWrite.isDone())) {
-            at.connection().abort(at.stream());
+        if (resets || at.hasUnsentBytes()) {
+            at.connection.abort(at);
         } else {
-            sendEnd();
+            at.endOutput();
             // Nobody reads here any more (RFC 9113, 8.1).
-            afterWrites(() -> tunnels.execute(() -> {
-                if (!closed) {
-                    at.connection().reset(at.stream(), Http2Error.NO_ERROR);
-                }
-            }));
+            at.reset(Http2Error.NO_ERROR);
         }
     }
 
@@ -146,8 +120,14 @@ final class TunnelStream {
         return closed;
     }
 
-    void begin(TunnelConnection connection, Http2Stream stream, StreamWindow window) {
-        binding = new Binding(connection, stream, window);
+    void begin(WireStream stream) {
+        wire = stream;
+        stream.owner = this;
+    }
+
+    /** So many buffers were sent, or will never be. */
+    void sent(int buffers) {
+        tell(() -> channel.written(buffers));
     }
 
     /** At a load balancer, what the backend was asked to connect it to. */
@@ -175,7 +155,11 @@ final class TunnelStream {
 
     /** Gives up its place, to wait for another one. Only while it {@link #isConnecting}. */
     void leave() {
-        binding = null;
+        WireStream at = wire;
+        if (at != null) {
+            at.owner = null;
+        }
+        wire = null;
     }
 
     boolean isConnected() {
@@ -189,14 +173,14 @@ final class TunnelStream {
     }
 
     /** Keeps a copy until {@link #passOn}. Returns whether nothing else waits for that. */
-    boolean received(ByteBuf bytes, ByteBufAllocator allocator) {
+    boolean received(ByteBuf bytes, int length) {
         ByteQueue waiting = arrived;
         boolean first = waiting == null;
         if (waiting == null) {
             waiting = new ByteQueue();
             arrived = waiting;
         }
-        waiting.copy(bytes, allocator);
+        waiting.copy(bytes, length);
         return first;
     }
 
@@ -236,17 +220,16 @@ final class TunnelStream {
         }
     }
 
-    private boolean tell(Runnable task) {
-        return run(channel.eventLoop(), task);
+    private boolean ask(Runnable task) {
+        if (tunnels.inEventLoop()) {
+            task.run();
+            return true;
+        }
+        return Handover.run(channel.eventLoop(), tunnels, task);
     }
 
-    /** Returns false if the thread has ended, as happens when the process stops. */
-    private static boolean run(Executor thread, Runnable task) {
-        try {
-            thread.execute(task);
-            return true;
-        } catch (RejectedExecutionException e) {
-            return false;
-        }
+    /** Always later, because the handlers of the channel may do anything. */
+    private boolean tell(Runnable task) {
+        return Handover.run(tunnels, channel.eventLoop(), task);
     }
 }

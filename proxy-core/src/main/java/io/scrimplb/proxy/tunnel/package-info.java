@@ -11,6 +11,9 @@
  * <p>{@code TunnelConnection} and {@code TunnelStream} live on the thread of the tunnels. {@code StreamChannel} is the other half of a
  * stream, on the event loop of the request. The halves share nothing, and talk by tasks.
  *
+ * <p>{@code TunnelReader}, {@code TunnelWriter} and {@code WireStream} speak the part of HTTP/2 that tunnels need. Netty's codec would cost
+ * several objects and copies for each frame.
+ *
  * <p>Who may open a tunnel, and its encryption, is up to the caller.
  */
 @NullMarked

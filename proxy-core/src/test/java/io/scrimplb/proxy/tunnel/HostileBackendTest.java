@@ -7,9 +7,9 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.handler.codec.http2.DefaultHttp2Headers;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.scrimplb.proxy.transport.LingeringClose;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -87,7 +87,7 @@ final class HostileBackendTest {
     void itCannotOpenStreams() {
         send(Http2FrameTypes.HEADERS, Http2Flags.END_HEADERS, 2, 0x88);
 
-        assertThat(connection.codec.connection().stream(2)).isNull();
+        assertThat(connection.streams()).isEmpty();
         assertThat(answers()).doesNotContain(Http2FrameTypes.RST_STREAM);
     }
 
@@ -108,14 +108,111 @@ final class HostileBackendTest {
 
     @Test
     void framesOfAStreamThatWasResetGetNoAnswer() {
-        connection.writeHead(3, new DefaultHttp2Headers().method("CONNECT"), false);
-        connection.abort(connection.codec.connection().stream(3));
+        connection.abort(connection.add(3));
         assertThat(answers()).containsOnlyOnce(Http2FrameTypes.RST_STREAM);
 
         send(Http2FrameTypes.DATA, 0, 3, 'x');
 
         assertThat(answers()).isEmpty();
         assertThat(channel.isOpen()).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, true", "1, false"})
+    void itCannotSendBeyondTheWindowOfAStream(int excess, boolean staysOpen) {
+        connection.add(3);
+
+        send(Http2FrameTypes.DATA, 0, 3, new int[StreamWindow.FIRST_BYTES - 1]);
+        send(Http2FrameTypes.DATA, 0, 3, new int[1 + excess]);
+
+        assertThat(channel.isOpen()).isEqualTo(staysOpen);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        Http2FrameTypes.DATA + ", 0, " + (TunnelWriter.MAX_FRAME_BYTES + 1),
+        Http2FrameTypes.DATA + ", " + Http2Flags.PADDED + ", 1",
+        Http2FrameTypes.HEADERS + ", 0, 0",
+        Http2FrameTypes.HEADERS + ", " + Http2Flags.END_HEADERS + ", " + (TunnelReader.MAX_CONTROL_BYTES + 1),
+        Http2FrameTypes.PUSH_PROMISE + ", " + Http2Flags.END_HEADERS + ", 4",
+        Http2FrameTypes.RST_STREAM + ", 0, 3"
+    })
+    void aFrameThatNoTunnelUsesEndsTheConnection(int type, int flags, int bytes) {
+        send(type, flags, 3, new int[bytes]);
+
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void itCannotSendEmptyFramesWithoutEnd() {
+        for (int i = 0; i <= TunnelReader.MAX_EMPTY_FRAMES; i++) {
+            assertThat(channel.isOpen()).isTrue();
+            send(Http2FrameTypes.DATA, 0, 3);
+        }
+
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void framesMayComeByteByByte() {
+        byte[] data = {0, 0, 2, Http2FrameTypes.DATA, 0, 0, 0, 0, 3, 'a', 'b'};
+        byte[] ping = {0, 0, 8, Http2FrameTypes.PING, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8};
+        answers();
+
+        for (byte[] frame : List.of(data, ping, data, ping)) {
+            for (byte one : frame) {
+                channel.writeInbound(Unpooled.wrappedBuffer(new byte[] {one}));
+            }
+        }
+
+        assertThat(answers()).containsExactly(Http2FrameTypes.PING, Http2FrameTypes.PING);
+    }
+
+    @Test
+    void resetsThatItDoesNotReadAreLimited() {
+        output.stalled = true;
+        int resetBytes = FRAME_HEAD_BYTES + Integer.BYTES;
+        int allowed = TunnelWriter.MAX_WAITING_CONTROL_BYTES / resetBytes;
+
+        int resets = 0;
+        for (; channel.isOpen() && resets < 2 * allowed; resets++) {
+            connection.abort(connection.add(3));
+            channel.runPendingTasks();
+        }
+
+        assertThat(resets).isBetween(allowed, 2 * allowed - 1);
+    }
+
+    @Test
+    void wideWindowsDoNotMoveTheBytesOfStreamsIntoAConnectionThatItDoesNotRead() {
+        output.stalled = true;
+        WireStream stream = connection.add(3);
+        send(Http2FrameTypes.WINDOW_UPDATE, 0, 0, 1, 0, 0, 0);
+        send(Http2FrameTypes.WINDOW_UPDATE, 0, 3, 1, 0, 0, 0);
+
+        stream.send(List.of(Unpooled.wrappedBuffer(new byte[1 << 20])));
+        channel.runPendingTasks();
+
+        assertThat(LingeringClose.pendingBytes(channel)).isBetween(1L, 256 * 1024L);
+        assertThat(stream.hasUnsentBytes()).isTrue();
+    }
+
+    @Test
+    void aShortMessageOvertakesALongOne() {
+        WireStream download = connection.add(3);
+        WireStream request = connection.add(5);
+        send(Http2FrameTypes.WINDOW_UPDATE, 0, 0, 1, 0, 0, 0);
+        send(Http2FrameTypes.WINDOW_UPDATE, 0, 3, 1, 0, 0, 0);
+        answers();
+
+        download.send(List.of(Unpooled.wrappedBuffer(new byte[1 << 20])));
+        request.send(List.of(Unpooled.wrappedBuffer(new byte[1])));
+
+        output.stalled = true;
+        channel.runPendingTasks();
+
+        assertThat(request.hasUnsentBytes()).isFalse();
+        assertThat(download.hasUnsentBytes()).isTrue();
     }
 
     @ParameterizedTest

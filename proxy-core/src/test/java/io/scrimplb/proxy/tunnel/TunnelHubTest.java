@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -139,7 +138,7 @@ final class TunnelHubTest {
         ByteQueue unread = new ByteQueue();
         for (int i = 0; i < StreamWindow.FIRST_BYTES / 4; i++) {
             ByteQueue one = new ByteQueue();
-            one.copy(Unpooled.wrappedBuffer(new byte[1]), ByteBufAllocator.DEFAULT);
+            one.copy(Unpooled.wrappedBuffer(new byte[1]), 1);
             unread.take(one);
         }
 

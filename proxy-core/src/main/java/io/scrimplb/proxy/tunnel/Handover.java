@@ -1,0 +1,62 @@
+package io.scrimplb.proxy.tunnel;
+
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.AbstractEventExecutor;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.RejectedExecutionException;
+
+/**
+ * Passes tasks between event loops. The other loop is woken once, after the tasks that wait in this one. If it woke for each task, two
+ * loops on one processor would take turns for each request. Thread-safe.
+ */
+final class Handover implements Runnable {
+    private static final FastThreadLocal<Handover> OF_THREAD = new FastThreadLocal<>() {
+        @Override
+        protected Handover initialValue() {
+            return new Handover();
+        }
+    };
+
+    private static final Runnable NOTHING = () -> {};
+
+    /** The loops that have got tasks from this thread, and may sleep. */
+    private final List<EventLoop> unwoken = new ArrayList<>();
+
+    /** Adds a task to those of a loop. Returns false if that loop has ended, as happens when the process stops. */
+    static boolean run(EventLoop from, EventLoop to, Runnable task) {
+        if (from == to || !from.inEventLoop() || !(to instanceof AbstractEventExecutor other)) {
+            return execute(to, task);
+        }
+        try {
+            other.lazyExecute(task);
+        } catch (RejectedExecutionException e) {
+            return false;
+        }
+        Handover own = OF_THREAD.get();
+        if (!own.unwoken.contains(to)) {
+            own.unwoken.add(to);
+            if (own.unwoken.size() == 1 && !execute(from, own)) {
+                own.run();
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public void run() {
+        while (!unwoken.isEmpty()) {
+            execute(unwoken.remove(unwoken.size() - 1), NOTHING);
+        }
+    }
+
+    private static boolean execute(EventLoop loop, Runnable task) {
+        try {
+            loop.execute(task);
+            return true;
+        } catch (RejectedExecutionException e) {
+            return false;
+        }
+    }
+}

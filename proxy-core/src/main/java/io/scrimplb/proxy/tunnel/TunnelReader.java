@@ -1,0 +1,124 @@
+package io.scrimplb.proxy.tunnel;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2FrameReader;
+import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
+import io.netty.handler.codec.http2.Http2CodecUtil;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2Flags;
+import io.netty.handler.codec.http2.Http2FrameListener;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+
+/**
+ * Reads the frames of a connection. Data is passed on as it arrives, so no frame of data is gathered or copied. Netty decodes all other
+ * frames. Tunnels use no padding, no push and no heads in several frames. Used on the thread of the tunnels.
+ */
+final class TunnelReader {
+    /** The heads in a tunnel have one or two short fields. No other frame but data is longer. */
+    static final int MAX_CONTROL_BYTES = 1024;
+
+    /** Frames of data in a row that say nothing. */
+    static final int MAX_EMPTY_FRAMES = 2;
+
+    private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
+
+    /** Gets the data. */
+    interface Receiver {
+        /**
+         * @param bytes valid only during the call. The receiver may take {@code length} of them, from the reader index on
+         * @param ends whether these are the last of their stream
+         */
+        void data(int streamId, ByteBuf bytes, int length, boolean ends) throws Http2Exception;
+    }
+
+    private final DefaultHttp2FrameReader decoder =
+            new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(true, MAX_CONTROL_BYTES));
+    private final Http2FrameListener listener;
+    private final Receiver receiver;
+
+    /** What has arrived of the present frame, except for data. */
+    private final ByteBuf frame =
+            Unpooled.wrappedBuffer(new byte[HEAD_BYTES + MAX_CONTROL_BYTES]).clear();
+
+    /** What is yet to come of the preface. */
+    private final ByteBuf preface;
+
+    private int missingBytes;
+    private int emptyFrames;
+    private boolean stopped;
+
+    /** @param backend whether this side is the backend, which gets the preface */
+    TunnelReader(boolean backend, Http2FrameListener listener, Receiver receiver) {
+        this.preface = backend ? Http2CodecUtil.connectionPrefaceBuf() : Unpooled.EMPTY_BUFFER;
+        this.listener = listener;
+        this.receiver = receiver;
+    }
+
+    /** Ignores all further bytes. */
+    void stop() {
+        stopped = true;
+    }
+
+    /** Reads all bytes. After an exception, the connection is useless. */
+    void read(ChannelHandlerContext ctx, ByteBuf in) throws Http2Exception {
+        while (preface.isReadable() && in.isReadable()) {
+            require(preface.readByte() == in.readByte(), "a wrong preface");
+        }
+        while (!stopped && in.isReadable()) {
+            if (frame.writerIndex() < HEAD_BYTES) {
+                frame.writeBytes(in, Math.min(in.readableBytes(), HEAD_BYTES - frame.writerIndex()));
+                if (frame.writerIndex() < HEAD_BYTES) {
+                    return;
+                }
+                begin();
+            }
+            int length = Math.min(missingBytes, in.readableBytes());
+            missingBytes -= length;
+            if (type() == Http2FrameTypes.DATA) {
+                int next = in.readerIndex() + length;
+                int streamId = frame.getInt(5) & Integer.MAX_VALUE;
+                receiver.data(streamId, in, length, missingBytes == 0 && has(Http2Flags.END_STREAM));
+                in.readerIndex(next);
+            } else {
+                frame.writeBytes(in, length);
+                if (missingBytes == 0) {
+                    decoder.readFrame(ctx, frame, listener);
+                }
+            }
+            if (missingBytes == 0) {
+                frame.clear();
+            }
+        }
+    }
+
+    private void begin() throws Http2Exception {
+        missingBytes = frame.getUnsignedMedium(0);
+        if (type() == Http2FrameTypes.DATA) {
+            emptyFrames = missingBytes > 0 || has(Http2Flags.END_STREAM) ? 0 : emptyFrames + 1;
+            require(emptyFrames <= MAX_EMPTY_FRAMES, "empty frames");
+            require(missingBytes <= TunnelWriter.MAX_FRAME_BYTES && !has(Http2Flags.PADDED), "invalid data");
+        } else {
+            require(missingBytes <= MAX_CONTROL_BYTES, "a frame that is too long");
+            require(type() != Http2FrameTypes.PUSH_PROMISE, "a push");
+            require(type() != Http2FrameTypes.HEADERS || has(Http2Flags.END_HEADERS), "a head in several frames");
+        }
+    }
+
+    private byte type() {
+        return frame.getByte(3);
+    }
+
+    private boolean has(short flag) {
+        return (frame.getByte(4) & flag) != 0;
+    }
+
+    /** @param fault what the other side has sent otherwise */
+    static void require(boolean valid, String fault) throws Http2Exception {
+        if (!valid) {
+            throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "it has sent %s", fault);
+        }
+    }
+}
