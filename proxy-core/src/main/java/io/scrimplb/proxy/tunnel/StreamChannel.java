@@ -5,11 +5,9 @@ import io.netty.channel.AbstractChannel;
 import io.netty.channel.ChannelConfig;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelMetadata;
-import io.netty.channel.ChannelOption;
 import io.netty.channel.ChannelOutboundBuffer;
 import io.netty.channel.ChannelPromise;
 import io.netty.channel.ConnectTimeoutException;
-import io.netty.channel.DefaultChannelConfig;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
@@ -38,7 +36,7 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
 
     private static final ChannelMetadata METADATA = new ChannelMetadata(false);
 
-    private final Options options = new Options();
+    private final StreamOptions options = new StreamOptions(this, () -> this.readWanted = false);
     private final BiFunction<StreamChannel, InetSocketAddress, TunnelStream> opener;
     private final ReceiveBacklog unread;
     private final MemoryLedger memory;
@@ -376,32 +374,5 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
     @Override
     protected void doDisconnect() {
         doClose();
-    }
-
-    /** The options of sockets that mean something here. */
-    private final class Options extends DefaultChannelConfig {
-        private boolean halfCloses;
-        private boolean resets;
-
-        Options() {
-            super(StreamChannel.this);
-        }
-
-        @Override
-        public <T> boolean setOption(ChannelOption<T> option, T value) {
-            if (option == ChannelOption.ALLOW_HALF_CLOSURE) {
-                halfCloses = Boolean.TRUE.equals(value);
-            } else if (option == ChannelOption.SO_LINGER) {
-                resets = Integer.valueOf(0).equals(value);
-            } else {
-                return super.setOption(option, value);
-            }
-            return true;
-        }
-
-        @Override
-        protected void autoReadCleared() {
-            readWanted = false;
-        }
     }
 }

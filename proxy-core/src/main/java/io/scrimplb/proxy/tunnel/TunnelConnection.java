@@ -49,7 +49,7 @@ abstract class TunnelConnection {
     static final int UNREAD_TICKS = 240;
 
     /** Far more than the windows of all streams together, so that stalled streams never hold up the others. */
-    private static final int CONNECTION_WINDOW_BYTES = 1 << 30;
+    static final int CONNECTION_WINDOW_BYTES = 1 << 30;
 
     private static final Logger log = LoggerFactory.getLogger(TunnelConnection.class);
 

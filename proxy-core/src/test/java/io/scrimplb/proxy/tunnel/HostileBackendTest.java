@@ -154,6 +154,21 @@ final class HostileBackendTest {
     }
 
     @Test
+    void dataOfClosedStreamsDoesNotUseUpTheWindowOfTheConnection() {
+        ByteBuf frame = Unpooled.wrappedBuffer(new byte[FRAME_HEAD_BYTES + TunnelWriter.MAX_FRAME_BYTES])
+                .setMedium(0, TunnelWriter.MAX_FRAME_BYTES)
+                .setInt(5, 3);
+
+        for (int i = 0; i < TunnelConnection.CONNECTION_WINDOW_BYTES / TunnelWriter.MAX_FRAME_BYTES; i++) {
+            channel.writeInbound(frame.retainedDuplicate());
+        }
+
+        assertThat(answers())
+                .filteredOn(type -> type == Http2FrameTypes.WINDOW_UPDATE)
+                .hasSize(2);
+    }
+
+    @Test
     void framesMayComeByteByByte() {
         byte[] data = {0, 0, 2, Http2FrameTypes.DATA, 0, 0, 0, 0, 3, 'a', 'b'};
         byte[] ping = {0, 0, 8, Http2FrameTypes.PING, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8};
