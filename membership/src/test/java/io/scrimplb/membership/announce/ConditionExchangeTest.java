@@ -75,7 +75,9 @@ class ConditionExchangeTest {
             backend.condition(busy(0.5 + now % 300 / 10_000.0), now);
             run(backend, now, now + 100);
         }
-        assertThat(sent).hasSizeBetween(4, 6);
+        assertThat(sent)
+                .as("often enough that a load balancer does not forget it")
+                .hasSize(2);
     }
 
     @Test

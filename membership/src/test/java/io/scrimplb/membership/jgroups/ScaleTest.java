@@ -4,9 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.transport.ProtocolVersions;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.conf.ClassConfigurator;
@@ -34,6 +36,25 @@ class ScaleTest extends ClusterTest {
         await().atMost(SOON).until(() -> listener.heartbeats.contains(address(lb)));
 
         assertThat(listener.heartbeats).containsExactly(address(lb));
+    }
+
+    /** An older member expects a heartbeat twice a second, and suspects its partner otherwise. */
+    @Test
+    void onlyAMemberWithTheFirstVersionOfTheProtocolGetsHeartbeatsAllTheTime() throws Exception {
+        Node lb = loadBalancer("lb");
+        Node present = backend("present");
+        Node older = start(
+                spec(Role.BACKEND, "older"), null, new ProtocolVersions(1, 1, ProtocolVersions.OWN.stream()), seeds);
+        awaitMembers(3, lb, present, older);
+        Listener atPresent = new Listener();
+        Listener atOlder = new Listener();
+        stack(present).insertProtocol(atPresent, ProtocolStack.Position.BELOW, FailureDetector.class);
+        stack(older).insertProtocol(atOlder, ProtocolStack.Position.BELOW, FailureDetector.class);
+
+        // Each heartbeat is answered, so there are two for each half second.
+        await().atMost(SOON).until(() -> atOlder.count.get() >= 24);
+
+        assertThat(atPresent.count.get()).isLessThan(atOlder.count.get() / 2);
     }
 
     @Test
@@ -88,8 +109,8 @@ class ScaleTest extends ClusterTest {
     private static void took(String what, long startedNanos) {
         long millis = (System.nanoTime() - startedNanos) / 1_000_000;
         System.out.println(what + ": " + millis + " ms");
-        // Four seconds, and more for a busy machine.
-        assertThat(millis).isLessThan(20_000);
+        // Six seconds, and more for a busy machine.
+        assertThat(millis).isLessThan(25_000);
     }
 
     /** Simulates a hanging process: its connections stay open, but nothing is sent or received. */
@@ -115,6 +136,7 @@ class ScaleTest extends ClusterTest {
 
     private static final class Listener extends Protocol {
         private static final short HEARTBEAT = ClassConfigurator.getProtocolId(FD_ALL3.class);
+        private final AtomicInteger count = new AtomicInteger();
         private final Set<Address> heartbeats = ConcurrentHashMap.newKeySet();
 
         @Override
@@ -132,6 +154,7 @@ class ScaleTest extends ClusterTest {
         private void note(Message message) {
             if (message.getHeader(HEARTBEAT) != null) {
                 heartbeats.add(message.getSrc());
+                count.incrementAndGet();
             }
         }
     }

@@ -142,10 +142,13 @@ public final class TunnelledBackends implements MembershipEvents, Feature {
     }
 
     private synchronized void tickIfNeeded() {
-        boolean calm = proxy.failing().isEmpty() && proxy.unhealthy().isEmpty();
+        boolean calm = true;
+        boolean direct = false;
         for (TunnelledBackend backend : backends.values()) {
             calm &= backend.downSince == null && !backend.probing;
+            direct |= backend.path.isAnyDirect();
         }
+        calm &= !direct || (proxy.failing().isEmpty() && proxy.unhealthy().isEmpty());
         calmTicks = calm ? calmTicks + 1 : 0;
         if (calmTicks < 2 * CALM_TICKS || calmTicks % CALM_TICKS == 0) {
             tick();

@@ -1,0 +1,103 @@
+package io.scrimplb.proxy.tunnel;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.util.HexFormat;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+
+/** The pings of a load balancer on a connection without streams. */
+final class RestingConnectionTest {
+    private static final String SLOT = "f5c000000000";
+    private static final String RESTS = "f5c800000001";
+    private static final String PING = "0000000000000000";
+
+    private final EmbeddedChannel channel = new EmbeddedChannel();
+    private HubConnection connection;
+
+    @AfterEach
+    void close() {
+        channel.finishAndReleaseAll();
+    }
+
+    @Test
+    void aBackendThatPingsNowAndThenGetsNoPingsAndKeepsItsConnection() {
+        open(SLOT + RESTS);
+
+        for (int i = 0; i < 2 * HubConnection.MAX_QUESTIONS; i++) {
+            assertThat(writesIn(25, true)).isZero();
+            send(Http2FrameTypes.PING, 0, PING);
+            channel.releaseOutbound();
+        }
+
+        assertThat(connection.isDoubtful()).isFalse();
+        assertThat(channel.isOpen()).isTrue();
+    }
+
+    @Test
+    void aBackendOfAnOlderVersionGetsAPingEverySecond() {
+        open(SLOT);
+
+        assertThat(writesIn(20, true)).isEqualTo(20);
+    }
+
+    @Test
+    void aStreamEndsTheRest() {
+        open(SLOT + RESTS);
+        writesIn(5, true);
+
+        connection.add(1);
+
+        assertThat(writesIn(3, false)).isPositive();
+        assertThat(connection.isDoubtful()).isTrue();
+    }
+
+    @Test
+    void aConnectionThatBreaksDuringItsRestIsClosedWithinAMinute() {
+        open(SLOT + RESTS);
+
+        writesIn(60, false);
+
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    private void open(String settings) {
+        channel.freezeTime();
+        connection = new HubConnection(channel, new StreamWindow.Budget(0), changed -> {});
+        send(Http2FrameTypes.SETTINGS, 0, settings);
+        channel.releaseOutbound();
+    }
+
+    /** Lets time pass, and counts the ticks at which the load balancer has written. */
+    private int writesIn(int seconds, boolean answers) {
+        int writes = 0;
+        for (long millis = 0; millis < seconds * 1_000L; millis += TunnelConnection.TICK_MILLIS) {
+            channel.advanceTimeBy(TunnelConnection.TICK_MILLIS, TimeUnit.MILLISECONDS);
+            channel.runPendingTasks();
+            channel.runPendingTasks();
+            if (channel.releaseOutbound()) {
+                writes++;
+                if (answers) {
+                    send(Http2FrameTypes.PING, 1, PING);
+                }
+            }
+        }
+        return writes;
+    }
+
+    private void send(int type, int flags, String hex) {
+        byte[] payload = HexFormat.of().parseHex(hex);
+        ByteBuf frame = Unpooled.buffer()
+                .writeMedium(payload.length)
+                .writeByte(type)
+                .writeByte(flags)
+                .writeInt(0);
+        channel.writeInbound(frame.writeBytes(payload));
+        channel.runPendingTasks();
+    }
+}
