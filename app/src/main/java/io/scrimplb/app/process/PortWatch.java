@@ -152,7 +152,8 @@ public final class PortWatch<T> {
             }
             target.counts = "";
             if (isInTables(target, tables)) {
-                target.counts = counts;
+                // A UDP socket can stop listening without a change of the numbers.
+                target.counts = target.udp ? "" : counts;
                 target.listedNanos = nowNanos;
                 found(program, target, ConnectProbe.Result.OPEN, nowNanos);
             } else if (target.udp) {

@@ -50,6 +50,20 @@ final class PortWatchTest {
     }
 
     @Test
+    void aProgramThatEndsIsMissedEvenIfAnotherSocketTakesItsPlace() throws IOException {
+        try (ServerSocketChannel server = listen(address)) {
+            assertThat(look()).isNull();
+        }
+        try (ServerSocketChannel other = listen(new InetSocketAddress("127.0.0.2", 0))) {
+            for (int i = 0; i < 4; i++) {
+                look();
+            }
+
+            assertThat(look().result()).isEqualTo(ConnectProbe.Result.REFUSED);
+        }
+    }
+
+    @Test
     void aProgramThatListensAtAnotherAddressIsToldSo() throws IOException {
         try (ServerSocketChannel server = listen(new InetSocketAddress("127.0.0.1", address.getPort()))) {
             look();
