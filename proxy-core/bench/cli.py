@@ -246,7 +246,7 @@ def _as_installed(options: argparse.Namespace) -> Iterator[list[Peer]]:
     with tempfile.TemporaryDirectory(prefix="scrimp-classes-") as directory:
         for name, jar in _jars(options):
             # With less memory, it does not keep 10,000 idle connections by TLS.
-            peers.append(Scrimp(name, jar, java, "", 0, Path(directory) / name, "192m"))
+            peers.append(Scrimp(name, jar, java, "", 0, Path(directory) / name, "384m"))
         yield peers
 
 

@@ -1,6 +1,7 @@
 """Memory on a machine of 512 MB: of idle processes, and of a load balancer in a container of its `limits.memory`."""
 
 import json
+import os
 import resource
 import socket
 import ssl
@@ -56,12 +57,21 @@ class Machine:
         file = self.directory / f"{role}.json"
         file.write_text(json.dumps({"bind-address": "127.0.0.1", "admin-address": "127.0.0.1:0", **configuration}))
         options = peers.packaged_options(java, jar, role, file, archives) if archives else []
+        for cached in (jar, *(archives.glob("*.jsa") if archives else ())):
+            _evict(cached)
         command = ["sh", "-c", f'echo $$ >{self._group}/cgroup.procs && exec "$@"', "-"]
         command += [java, *options, "-jar", str(jar), role, "-c", str(file)]
         environment = peers.environment({"STATE_DIRECTORY": str(self.directory / role)})
         process = Process(command, cpu, self.directory / f"{role}.log", environment)
         self._stack.callback(process.stop)
         return process
+
+
+def _evict(file: Path) -> None:
+    """A page of a file counts for the control group that has read it first."""
+    with open(file, "rb") as opened:
+        os.fsync(opened)
+        os.posix_fadvise(opened.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
 def _size(process: Process) -> tuple[float, float]:
@@ -137,8 +147,8 @@ class _Measurement:
             time.sleep(self._settle_seconds)
             return [_size(process) for process in both]
 
-    def alone(self, name: str, jar: Path) -> list[tuple[float, float]]:
-        """One process with HTTPS in a container of 128 MB: idle, its peak as a site, and its peak with a full budget."""
+    def alone(self, name: str, jar: Path, megabytes: int) -> list[tuple[float, float]]:
+        """One process with HTTPS: idle, its peak as a site, and its peak with a full budget."""
         port, plain = self._ports.free(), self._ports.free()
         local = [{**one, "addresses": [f"127.0.0.1:{self._endpoints[0]}"]} for one in self._applications(port)]
         settings = {
@@ -149,7 +159,7 @@ class _Measurement:
             "static-backends": [*local, {**local[0], "name": "plain", "listen-port": plain}],
         }
         with ExitStack() as stack:
-            host = Machine(stack, self._directory / f"{name}-alone", 128)
+            host = Machine(stack, self._directory / f"{name}-alone-{megabytes}", megabytes)
             given = {"port": 0, "load-balancer-config": settings}
             process = host.start(self._java, jar, "lb", given, self._directory / name, self._cpus.proxy)
             exchange.await_answer(name, process, plain)
@@ -176,15 +186,17 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle_s
         ["That backend", "60"],
         ["Idle load balancer beside a backend, packaged", "70"],
         ["That backend", "50"],
-        [f"One process with {_APPLICATIONS} applications and HTTPS in a container of 128 MB, idle", "90"],
+        [f"One process with {_APPLICATIONS} applications and HTTPS, idle", "90"],
         ["Its peak as a site (`site`)", "128"],
         [f"Its peak with {_IDLE_CONNECTIONS:,} idle clients, {_SLOW_DOWNLOADS:,} stalled downloads and an HTTP/2 flood", "128"],
+        ["The same in a container of 128 MB, which must not end it", "128"],
     ]
     with ExitStack() as stack:
         measurement = _Measurement(stack, java, settle_seconds)
         for name, jar in jars.items():
             say(f"memory of {name} …")
             sizes = [*measurement.pair(name, jar, False), *measurement.pair(name, jar, True)]
-            for row, (pss, anonymous) in zip(rows, [*sizes, *measurement.alone(name, jar)], strict=True):
+            sizes += [*measurement.alone(name, jar, 512), measurement.alone(name, jar, 128)[-1]]
+            for row, (pss, anonymous) in zip(rows, sizes, strict=True):
                 row.append(f"{pss:.0f} ({anonymous:.0f})")
     return markdown(["MB of PSS (of it not backed by files), `limits.memory` 128m", "goal", *jars], rows)

@@ -93,7 +93,9 @@ class MemoryBudgetIT {
         Figures.tell(
                 "during " + flood,
                 failures.size() + " of " + requests + " requests failed, the slowest took " + slowestNanos / 1_000_000
-                        + " ms, " + resident.mostKiB() / 1024 + " MB resident");
+                        + " ms, " + resident.mostKiB() / 1024 + " MB resident, "
+                        + resident.mostAnonymousKiB() / 1024 + " MB of it anonymous");
+        assertThat(resident.mostAnonymousKiB() * 1024).isLessThan(MEMORY);
         assertThat(balancer.process().stderr())
                 .noneMatch(line -> line.contains("OutOf") || line.contains("out of memory"));
         assertThat(failures).hasSizeLessThanOrEqualTo(requests / 100);

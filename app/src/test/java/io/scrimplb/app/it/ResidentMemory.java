@@ -15,6 +15,7 @@ final class ResidentMemory implements AutoCloseable {
 
     private final Path status;
     private final AtomicLong most = new AtomicLong();
+    private final AtomicLong mostAnonymous = new AtomicLong();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "resident-memory");
         thread.setDaemon(true);
@@ -28,11 +29,16 @@ final class ResidentMemory implements AutoCloseable {
 
     private void look() {
         most.accumulateAndGet(nowKiB(), Math::max);
+        mostAnonymous.accumulateAndGet(kibibytes("RssAnon:"), Math::max);
     }
 
     long nowKiB() {
+        return kibibytes("VmRSS:");
+    }
+
+    private long kibibytes(String field) {
         try (var lines = Files.lines(status)) {
-            return lines.filter(line -> line.startsWith("VmRSS:"))
+            return lines.filter(line -> line.startsWith(field))
                     .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
                     .findFirst()
                     .orElse(0);
@@ -45,6 +51,12 @@ final class ResidentMemory implements AutoCloseable {
     long mostKiB() {
         look();
         return most.get();
+    }
+
+    /** The same without copies of files, which the kernel takes back when memory is short. */
+    long mostAnonymousKiB() {
+        look();
+        return mostAnonymous.get();
     }
 
     @Override

@@ -12,10 +12,10 @@ public final class Footprint {
     /** A socket with its pipeline and its handler, or a stream of a tunnel. */
     public static final int SOCKET = 1_900;
 
-    /** A TLS engine with its handlers. */
-    public static final int TLS = 2_600;
+    /** A TLS engine with its handlers. BoringSSL takes two thirds of it from the C library, for which the JVM has no limit. */
+    public static final int TLS = 8_000;
 
-    /** More during a TLS handshake. BoringSSL takes it from the C library, for which the JVM has no limit. */
+    /** More during a TLS handshake, from the C library too. */
     public static final int HANDSHAKE = 12_000;
 
     /** More during a handshake that asks for a client certificate: the engine collects the whole chain. */

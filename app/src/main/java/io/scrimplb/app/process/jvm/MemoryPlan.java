@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * @param heapBytes limit of the heap
  * @param bufferBytes limit of buffers outside the heap
  * @param youngBytes part of the heap for new objects; 0 for a fifth. All of it is in use soon, even if little happens
- * @param optimizing whether the JVM may use its optimizing compiler, which takes 20 MB under load
+ * @param optimizing whether the JVM may use its optimizing compiler
  */
 public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
     private static final long MB = 1L << 20;
@@ -27,7 +27,10 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     private static final long LEAST_AUTOMATIC = 128 * MB;
 
     /** From here on, the optimizing compiler is worth its memory. */
-    private static final long OPTIMIZING_FROM = 192 * MB;
+    private static final long OPTIMIZING_FROM = 256 * MB;
+
+    /** What that compiler, its profiles and its code take under load. */
+    private static final long OPTIMIZING_BYTES = 16 * MB;
 
     /** Without the optimizing compiler, the quick one inlines more than it does as a first stage. */
     private static final List<String> QUICK = List.of(
@@ -76,10 +79,11 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     public static MemoryPlan of(Role role, OptionalLong limitBytes, long machineBytes) {
         long limit = limitBytes.orElseGet(() -> automatic(role, machineBytes));
         Baseline needs = Baseline.of(role);
-        long rest = Math.max(0, limit - needs.fixed());
+        boolean optimizing = limit >= OPTIMIZING_FROM;
+        long rest = Math.max(0, limit - needs.fixed() - (optimizing ? OPTIMIZING_BYTES : 0));
         long buffers = wholeMegabytes(Math.max(needs.leastBuffers(), rest / 4));
         long heap = wholeMegabytes(Math.max(needs.leastHeap(), rest - buffers));
-        return new MemoryPlan(heap, buffers, needs.young(), limit >= OPTIMIZING_FROM);
+        return new MemoryPlan(heap, buffers, needs.young(), optimizing);
     }
 
     /** As {@link #of}, for the machine or container that this process runs in. */

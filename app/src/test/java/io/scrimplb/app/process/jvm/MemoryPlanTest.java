@@ -16,9 +16,9 @@ class MemoryPlanTest {
     @CsvSource({
         "104, 24, 8, false",
         "128, 42, 14, false",
-        "256, 138, 46, true",
-        "512, 330, 110, true",
-        "1024, 714, 238, true"
+        "256, 126, 42, true",
+        "512, 318, 106, true",
+        "1024, 702, 234, true"
     })
     void aLimitIsDivided(long limit, long heap, long buffers, boolean optimizing) {
         assertThat(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(limit * MB), 0))
