@@ -16,8 +16,23 @@ def report(documents: list[dict]) -> str:
     return "\n\n".join(part for part in parts if part) + "\n"
 
 
-def _title(peer: str) -> str:
-    return _TITLES.get(peer, peer)
+def title(peer: str) -> str:
+    return _TITLES.get(peer) or peer.replace("scrimp-", "Scrimp LB ")
+
+
+def overview(documents: list[dict]) -> str:
+    """One table: CPU a request of all as a multiple of nginx's, and our goals."""
+    summary = Summary(documents)
+    peers = [peer for peer in summary.peers if peer != "nginx"]
+    rows = []
+    for scenario in summary.scenarios:
+        ratios = [summary.ratio(scenario, peer, "nginx", "cpu_us") for peer in peers]
+        goals = [f"{goal.most} ({goal.memory})" for goal in GOALS if goal.scenario == scenario.name and goal.memory]
+        errors = sum(summary.errors(scenario, peer) for peer in summary.peers if peer not in OTHERS)
+        cells = [ratio.words() if ratio else "–" for ratio in ratios]
+        rows.append([scenario.title, *cells, ", ".join(goals) or "–", str(errors)])
+    head = ["CPU a request as a multiple of nginx's", *map(title, peers), "our goal", "our errors"]
+    return f"{_circumstances(documents, summary)}\n\n{markdown(head, rows)}"
 
 
 def markdown(head: list[str], rows: list[list[str]]) -> str:
@@ -28,9 +43,9 @@ def markdown(head: list[str], rows: list[list[str]]) -> str:
 def _circumstances(documents: list[dict], summary: Summary) -> str:
     facts = documents[0]["machine"]
     lines = [", ".join(f"{value}" if key == "cpu" else f"{key} {value}" for key, value in facts.items()) + "."]
-    lines += ["; ".join(f"{_title(peer)}: {version}" for peer, version in documents[0]["versions"].items()) + "."]
+    lines += ["; ".join(f"{title(peer)}: {version}" for peer, version in documents[0]["versions"].items()) + "."]
     options = documents[0]["options"]
-    warm_up = ", ".join(f"{_title(peer)} {seconds} s" for peer, seconds in options["warm-up"].items())
+    warm_up = ", ".join(f"{title(peer)} {seconds} s" for peer, seconds in options["warm-up"].items())
     lines.append(f"Load before the first scenario: {warm_up}.")
     lines.append(f"Each measured run: {options['seconds']} s.")
     if options["CPU of the proxy"] == options["CPU of load and origin"]:
@@ -58,14 +73,14 @@ def _ratios(summary: Summary, peer: str, memory: str) -> str:
             ratio = summary.ratio(scenario, peer, other, "p99", half=True) if both else None
             row.append(ratio.words() if ratio else "–")
         rows.append(row)
-    columns = [f"{_title(peer)} as a multiple of"]
+    columns = [f"{title(peer)} as a multiple of"]
     figures = ("CPU a request", "req/s", "p99 at half load")
-    columns += [f"{figure}, {_title(other)}" for figure in figures for other in others]
+    columns += [f"{figure}, {title(other)}" for figure in figures for other in others]
     # A column that has nothing to say, such as that of half load in a quick run, is left out.
     kept = [i for i in range(len(columns)) if any(row[i] != "–" for row in rows)]
     table = markdown([columns[i] for i in kept], [[row[i] for i in kept] for row in rows])
     goals = _goals(summary, peer, memory)
-    head = f"## {_title(peer)}: median of the rounds' ratios [least–most]"
+    head = f"## {title(peer)}: median of the rounds' ratios [least–most]"
     return "\n\n".join(part for part in (head, table, goals) if part)
 
 
@@ -98,7 +113,7 @@ def _row(summary: Summary, scenario: Scenario, peer: str, half: bool) -> list[st
         values = [summary.median(scenario, peer, figure, at_half) for figure in ("p50", "p99", "p999")]
         return " / ".join(f"{value / 1000:.2f}" if value else "–" for value in values)
 
-    row = [_title(peer), f"{median('mbps' if scenario.bulk else 'rps'):,.0f}", f"{median('cpu_us'):.1f}"]
+    row = [title(peer), f"{median('mbps' if scenario.bulk else 'rps'):,.0f}", f"{median('cpu_us'):.1f}"]
     row += [f"{median('user_us'):.1f} + {median('system_us'):.1f}", latencies(False), f"{median('busy'):.0%}"]
     row += [f"{median('resident_kib') / 1024:.0f}"]
     row += [latencies(True)] if half else []

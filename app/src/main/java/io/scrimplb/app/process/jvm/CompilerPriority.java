@@ -17,8 +17,8 @@ public final class CompilerPriority {
     /** With more processors, the JVM has several compiler threads. C2's threads would start C1's, which inherit the priority. */
     private static final int MOST_PROCESSORS = 2;
 
-    /** A 28th of the time of a thread with normal priority, if both have something to do. */
-    private static final String NICENESS = "15";
+    /** A quarter of the processor while the event loop is busy. With much less, code would wait minutes in its slowest compiled form. */
+    private static final String NICENESS = "5";
 
     private static final Path THREADS = Path.of("/proc/self/task");
     /** Linux shows 15 characters of "C2 CompilerThread0". */

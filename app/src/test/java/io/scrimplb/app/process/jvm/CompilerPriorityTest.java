@@ -27,11 +27,11 @@ class CompilerPriorityTest {
         Path other = start("test-other", end);
         int before = nice(other);
         try {
-            assumeTrue(before < 15, "the build has a lower priority already");
+            assumeTrue(before < 5, "the build has a lower priority already");
 
             CompilerPriority.lower("test-lowered");
 
-            await().atMost(Duration.ofSeconds(30)).until(() -> nice(lowered) >= 15);
+            await().atMost(Duration.ofSeconds(30)).until(() -> nice(lowered) >= 5);
             assertThat(nice(other)).isEqualTo(before);
         } finally {
             end.countDown();
