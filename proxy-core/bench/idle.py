@@ -19,10 +19,10 @@ from pathlib import Path
 import origin
 import peers
 import procfs
+import report
 import tools
 from failure import Failure
 from process import Process
-from report import _table
 
 _MONTH_SECONDS = 30 * 24 * 3600
 # What is measured, with the goals for the share of a core and the traffic.
@@ -173,7 +173,7 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle: 
             cpu, wake_ups, traffic = ([(b[i] - a[i]) / (b[0] - a[0]) for a, b in periods] for i in (1, 2, 3))
             cells = [_spread([100 * share for share in cpu], 2), cpu_goal, f"{max(0, statistics.median(wake_ups)):.0f}"]
             rows.append([kind, name, *cells, _spread([rate * _MONTH_SECONDS / 1e9 for rate in traffic], 2), traffic_goal])
-    return _table(["Idle", "jar", "% of a core", "goal", "wake-ups a second", "GB a month, in and out", "goal"], rows)
+    return report.markdown(["Idle", "jar", "% of a core", "goal", "wake-ups a second", "GB a month, in and out", "goal"], rows)
 
 
 def _visit(net: _Network, times: list[float | None], end: threading.Event) -> None:
@@ -244,4 +244,4 @@ def members_table(java: str, jars: dict[str, Path], say: Callable[[str], None], 
             ):
                 rows.append([fault, name, *_fault(net, first, hit)])
     head = ["requests", "failed", "goal", "over 0.5 s", "slowest, s", "suspected after, s", "removed after, s"]
-    return _table([f"{members} members", "jar", *head], sorted(rows, key=lambda row: row[0]))
+    return report.markdown([f"{members} members", "jar", *head], sorted(rows, key=lambda row: row[0]))
