@@ -215,28 +215,32 @@ def _fault(net: _Network, balancer: Process, hit: Callable[[], object]) -> list[
 
 
 def members_table(java: str, jars: dict[str, Path], say: Callable[[str], None], members: int = 100) -> str:
-    """Three backends serve one application, and two of them die under load. All further backends share one JVM."""
+    """Three backends serve one application, and two of them die under load. All further backends share one JVM.
+
+    The cluster has no secret, because that JVM would need minutes for the handshakes of all its members.
+    """
     classes = Path(__file__).resolve().parents[2] / "membership" / "target" / "test-classes"
     if not classes.is_dir():
         raise Failure(f"{classes} is missing; build it: mvn -q -DskipTests package")
-    secret, seeds, rows = os.urandom(16).hex(), "10.0.0.1:9999,10.0.0.2:9999", []
+    seeds, rows = "10.0.0.1:9999,10.0.0.2:9999", []
     joins = [f"--join={seed}" for seed in seeds.split(",")]
     for name, jar in jars.items():
         say(f"idle: {members} members of {name}")
         with ExitStack() as stack:
-            net = _Network(java, jar, stack, {"cluster-name": "bench", "cluster-secret": secret})
+            net = _Network(java, jar, stack, {"cluster-name": "bench"})
             first = net.member(1, "lb", 0, *joins)
             _until(lambda: net.get(1, "127.0.0.1:9494/healthz"), first)
             net.member(2, "lb", 0, *joins)
             backends = {number: net.member(number, "backend", 1, *joins, name="shop") for number in (3, 4, 5)}
-            orders = [f"secret {secret}", *(f"start BACKEND crowd{i} 10.0.0.6 0 {seeds}" for i in range(members - 5))]
+            orders = [f"start BACKEND crowd{i} 10.0.0.6 0 {seeds}" for i in range(members - 5)]
             crowd = [java, "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Xmx2g", "-cp", f"{jar}:{classes}"]
             feed = ["sh", "-c", '(echo "$0"; exec sleep 1d) | "$@"', "\n".join(orders)]
+            log = first.log.read_text
+            _until(lambda: log().count(": join\n") >= 5, first)
             net.machine(6, 0)
             net.start(6, [*feed, *crowd, "io.scrimplb.membership.bench.MemberHost"], "crowd")
-            log = first.log.read_text
-            _until(lambda: log().count(": join\n") - log().count(": leave\n") >= members - 1, first)
-            time.sleep(15)
+            _until(lambda: log().count(": join\n") - log().count(": leave\n") >= members, first)
+            time.sleep(10)
             unplug = [*net.inside(0), "ip", "link", "set", "port4", "nomaster"]
             for fault, hit in (
                 ("kill -9 of a backend and its application", lambda: [*map(_kill, (backends[3], net.applications[3]))]),
