@@ -12,6 +12,7 @@ from pathlib import Path
 
 import auth
 import first_seconds
+import growth
 import machine
 import syscalls
 import tools
@@ -31,7 +32,7 @@ def main(arguments: list[str]) -> int:
     for signal_ in (signal.SIGTERM, signal.SIGHUP, signal.SIGALRM, signal.SIGINT):
         signal.signal(signal_, _end)
     # The command for everything is the one without a word.
-    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small", "auth")
+    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small", "auth", "growth")
     if not arguments or arguments[0] not in (*commands, "-h", "--help"):
         arguments = ["measure", *arguments]
     options = _parser().parse_args(arguments)
@@ -54,7 +55,7 @@ def _end(number: int, _frame: object) -> None:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="run", description="Compares Scrimp LB with other proxies on this machine.")
-    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small,auth}")
+    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small,auth,growth}")
 
     measure = commands.add_parser("measure", help="measure and print the tables (the default)")
     measure.set_defaults(command=_measure)
@@ -94,6 +95,11 @@ def _parser() -> argparse.ArgumentParser:
             _add_sizes(installed)
         if _first_seconds in tables:
             _add_first_seconds(installed)
+
+    changes = commands.add_parser("growth", help="what one change costs, with 100 and with 10,000 applications")
+    changes.set_defaults(command=_growth)
+    _add_programs(changes)
+    changes.add_argument("--rounds", type=_positive, default=5, help="changes of each kind (default %(default)s)")
 
     logins = commands.add_parser("auth", help="what passwords cost, and what wrong ones do to other applications")
     logins.set_defaults(command=_auth, java_options=JAVA_OPTIONS)
@@ -258,6 +264,10 @@ def _sizes(options: argparse.Namespace, peers: list[Peer], cpus: machine.Cpus) -
 def _first_seconds(options: argparse.Namespace, peers: list[Peer], cpus: machine.Cpus) -> None:
     ends = sorted(set(options.until))
     first_seconds.measure(first_seconds.StartPlan(peers, options.starts, options.rate, ends, options.unready, cpus), _say)
+
+
+def _growth(options: argparse.Namespace) -> None:
+    _say(growth.table(tools.java(options.java), dict(_jars(options)), _say, options.rounds))
 
 
 def _auth(options: argparse.Namespace) -> None:

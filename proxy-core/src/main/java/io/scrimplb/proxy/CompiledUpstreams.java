@@ -176,7 +176,7 @@ final class CompiledUpstreams {
         List<CheckTarget> targets = new ArrayList<>();
         for (CompiledUpstream one : compiled.values()) {
             Upstream upstream = one.upstream();
-            for (Endpoint endpoint : upstream.endpoints()) {
+            for (Endpoint endpoint : one.checks().isEmpty() ? List.<Endpoint>of() : upstream.endpoints()) {
                 HealthCheckSpec check = one.checks().get(endpoint.key());
                 if (check != null && !endpoint.state().health().disabled()) {
                     targets.add(new CheckTarget(endpoint, check, upstream, one.filters()));

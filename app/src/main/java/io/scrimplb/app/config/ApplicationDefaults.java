@@ -13,12 +13,14 @@ import io.scrimplb.app.config.schema.SchemaReader;
 import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.app.config.schema.ValueType.ObjectType;
 import io.scrimplb.app.config.schema.Values;
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.membership.wire.WireLimits;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -211,13 +213,18 @@ public final class ApplicationDefaults {
         return problem.path() + " " + problem.message();
     }
 
+    /** The applications that may get other settings with the other defaults. Empty if that may be any. */
+    public Optional<Set<String>> differences(ApplicationDefaults other) {
+        return complete == other.complete && JsonText.of(common).equals(JsonText.of(other.common))
+                ? Optional.of(Difference.keys(overrides, other.overrides))
+                : Optional.empty();
+    }
+
     /** Whether applications get the same settings. */
     @Override
     public boolean equals(@Nullable Object other) {
         return other instanceof ApplicationDefaults defaults
-                && complete == defaults.complete
-                && JsonText.of(common).equals(JsonText.of(defaults.common))
-                && overrides.equals(defaults.overrides);
+                && differences(defaults).filter(Set::isEmpty).isPresent();
     }
 
     @Override

@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -17,7 +18,7 @@ import java.util.stream.Collectors;
  * @param defaults settings of all applications; they are laid over those of the file
  * @param applications by name
  * @param members states of members, by name. The name of a member is that of its machine, so it stays the same after a restart
- * @param staticBackends they replace those of the file with the same names
+ * @param staticBackends sorted by name. They replace those of the file with the same names
  * @param acmeEmail the address of somebody who has turned on automatic certificates
  */
 public record SharedConfig(
@@ -69,6 +70,11 @@ public record SharedConfig(
     /** What was decided about an application; nothing by default. */
     public ApplicationOverride application(String name) {
         return applications.getOrDefault(name, ApplicationOverride.NONE);
+    }
+
+    /** The static backends that differ from those of an earlier configuration. */
+    public Difference<StaticBackendConfig> staticBackendsSince(SharedConfig before) {
+        return Difference.by(StaticBackendConfig::name, before.staticBackends, staticBackends);
     }
 
     /** The tenants to which operators have given names, by name. */

@@ -21,11 +21,14 @@ import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Reads the documents of the shared configuration with the schema of the configuration file. Before a change counts, it must have no
@@ -37,66 +40,81 @@ public final class SharedConfigReader {
     private static final String ALL_APPLICATIONS = DocumentSchema.APPLICATIONS;
     private static final String ACME = "acme";
 
-    private final List<ConfigProblem> problems = new ArrayList<>();
-    private final Map<String, ApplicationOverride> applications = new HashMap<>();
-    private final Map<String, AdminState> members = new HashMap<>();
-    private final List<StaticBackendConfig> staticBackends = new ArrayList<>();
-    private SettingsDocument defaults = SettingsDocument.NONE;
-    private Optional<String> acmeEmail = Optional.empty();
+    private final SortedMap<String, List<ConfigProblem>> problems;
+    private final Map<String, AdminState> members;
+    private final List<StaticBackendConfig> staticBackends;
+    private Map<String, ApplicationOverride> applications;
+    private SettingsDocument defaults;
+    private Optional<String> acmeEmail;
 
     /**
      * The content of all documents.
      *
-     * @param problems what is wrong, and is left out of the configuration
-     * @param texts what was read, by kind and name
+     * @param byDocument what is wrong, and is left out of the configuration
      */
-    public record Result(
-            SharedConfig config, List<ConfigProblem> problems, Map<String, ? extends Map<String, String>> texts) {
-        /** Of no documents. */
-        public static final Result EMPTY = new Result(SharedConfig.EMPTY, List.of(), Map.of());
+    public record Result(SharedConfig config, SortedMap<String, List<ConfigProblem>> byDocument) {
 
-        public Result {
-            problems = List.copyOf(problems);
+        /** Of no documents. */
+        public static final Result EMPTY = new Result(SharedConfig.EMPTY, Collections.emptySortedMap());
+
+        public List<ConfigProblem> problems() {
+            return byDocument.values().stream().flatMap(List::stream).toList();
         }
     }
 
-    private SharedConfigReader() {}
+    /** @param earlier what the documents were before those that this reader gets */
+    public SharedConfigReader(Result earlier) {
+        SharedConfig config = earlier.config();
+        problems = new TreeMap<>(earlier.byDocument());
+        members = new HashMap<>(config.members());
+        staticBackends = new ArrayList<>(config.staticBackends());
+        applications = config.applications();
+        defaults = config.defaults();
+        acmeEmail = config.acmeEmail();
+    }
 
     /** @param documents JSON objects by kind and name */
     public static Result read(Map<String, ? extends Map<String, String>> documents) {
-        return read(documents, Result.EMPTY);
+        SharedConfigReader reader = new SharedConfigReader(Result.EMPTY);
+        documents.forEach((kind, byName) -> byName.forEach((name, text) -> reader.put(kind, name, Optional.of(text))));
+        return reader.result();
     }
 
     /**
-     * Gives the same result, but does not parse again what an earlier one has. With thousands of documents, that is most of the work.
+     * Adds, replaces or removes a document.
      *
-     * @param documents JSON objects by kind and name; must not change afterwards
+     * @param text a JSON object; empty to remove it
      */
-    public static Result read(Map<String, ? extends Map<String, String>> documents, Result earlier) {
-        // What is left out of a configuration cannot be taken from it.
-        Result known = earlier.problems().isEmpty() ? earlier : Result.EMPTY;
-        Map<String, StaticBackendConfig> knownBackends = new HashMap<>();
-        known.config().staticBackends().forEach(backend -> knownBackends.put(backend.name(), backend));
-        SharedConfigReader reader = new SharedConfigReader();
-        documents.forEach((kind, byName) -> {
-            Map<String, String> texts = known.texts().get(kind);
-            byName.forEach((name, text) -> {
-                boolean same = texts != null && text.equals(texts.get(name));
-                StaticBackendConfig backend = knownBackends.get(name);
-                if (same && kind.equals(DocumentSchema.APPLICATIONS)) {
-                    reader.applications.put(name, known.config().application(name));
-                } else if (same && kind.equals(DocumentSchema.STATIC_BACKENDS) && backend != null) {
-                    reader.staticBackends.add(backend);
-                } else {
-                    reader.document(kind, name, text);
+    public void put(String kind, String name, Optional<String> text) {
+        problems.remove(kind + "/" + name);
+        switch (kind) {
+            case DocumentSchema.APPLICATIONS -> {
+                // There may be thousands, so they are copied only for a change.
+                applications = applications instanceof HashMap ? applications : new HashMap<>(applications);
+                applications.remove(name);
+            }
+            case DocumentSchema.MEMBERS -> members.remove(name);
+            case DocumentSchema.STATIC_BACKENDS -> {
+                int at = StaticBackendConfig.find(staticBackends, name);
+                if (at >= 0) {
+                    staticBackends.remove(at);
                 }
-            });
-        });
+            }
+            case DocumentSchema.DEFAULTS -> {
+                defaults = name.equals(ALL_APPLICATIONS) ? SettingsDocument.NONE : defaults;
+                acmeEmail = name.equals(ACME) ? Optional.empty() : acmeEmail;
+            }
+            default -> {
+                // Nothing but its problem is known of such a document.
+            }
+        }
+        text.ifPresent(content -> document(kind, name, content));
+    }
+
+    public Result result() {
         return new Result(
-                new SharedConfig(
-                        reader.defaults, reader.applications, reader.members, reader.staticBackends, reader.acmeEmail),
-                reader.problems,
-                documents);
+                new SharedConfig(defaults, applications, members, staticBackends, acmeEmail),
+                Collections.unmodifiableSortedMap(new TreeMap<>(problems)));
     }
 
     private void document(String kind, String name, String text) {
@@ -122,7 +140,9 @@ public final class SharedConfigReader {
                     .map(node -> node.from(origin))
                     .ifPresent(node -> read(kind, type, name, node, found));
         }
-        problems.addAll(found.list());
+        if (!found.isEmpty()) {
+            problems.put(kind + "/" + name, found.list());
+        }
     }
 
     private void read(String kind, ObjectType type, String name, ConfigNode node, ProblemList found) {
@@ -152,7 +172,8 @@ public final class SharedConfigReader {
             default -> {
                 checks.checkStaticBackends(List.of(values));
                 if (found.isEmpty()) {
-                    staticBackends.add(LoadBalancerSchema.staticBackend(values));
+                    StaticBackendConfig backend = LoadBalancerSchema.staticBackend(values);
+                    staticBackends.add(-StaticBackendConfig.find(staticBackends, backend.name()) - 1, backend);
                 }
             }
         }

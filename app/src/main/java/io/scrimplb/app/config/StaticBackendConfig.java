@@ -7,6 +7,7 @@ import io.scrimplb.app.config.schema.JsonText;
 import io.scrimplb.app.config.schema.ProblemList;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -39,6 +40,24 @@ public record StaticBackendConfig(
         addresses = List.copyOf(addresses);
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
+    }
+
+    /** The position of a name in a list that is sorted by name, as {@link Collections#binarySearch} gives it. */
+    public static int find(List<StaticBackendConfig> sorted, String name) {
+        int low = 0;
+        int high = sorted.size() - 1;
+        while (low <= high) {
+            int middle = (low + high) >>> 1;
+            int order = sorted.get(middle).name.compareTo(name);
+            if (order == 0) {
+                return middle;
+            } else if (order < 0) {
+                low = middle + 1;
+            } else {
+                high = middle - 1;
+            }
+        }
+        return -low - 1;
     }
 
     /** The backend that takes the place of this one, with the protection of both. */

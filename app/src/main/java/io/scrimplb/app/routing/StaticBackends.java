@@ -12,10 +12,11 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,11 @@ public final class StaticBackends implements AutoCloseable {
     private List<StaticBackendConfig> configured = List.of();
     private Map<String, List<InetAddress>> known = Map.of();
 
+    /** The applications of {@link #configured} that have no host name, so that a change need not make all of them again. */
+    private final Map<StaticBackendConfig, StaticApplication> literal = new IdentityHashMap<>();
+
+    private Set<String> names = Set.of();
+
     /** @param changed gets all applications when an address changed; must return at once */
     public StaticBackends(Lookup lookup, Consumer<List<StaticApplication>> changed) {
         this.lookup = lookup;
@@ -93,7 +99,27 @@ public final class StaticBackends implements AutoCloseable {
 
     /** Asks under the lock, so that of two changes at the same time none is lost. */
     private synchronized void configure(Supplier<List<StaticBackendConfig>> latest) {
+
         configured = List.copyOf(latest.get());
+        Set<String> found = new LinkedHashSet<>();
+        for (StaticBackendConfig backend : configured) {
+            if (!literal.containsKey(backend)) {
+                List<String> hosts = backend.addresses().stream()
+                        .map(HostPort::host)
+                        .filter(host -> IpLiteral.parse(host).isEmpty())
+                        .toList();
+                found.addAll(hosts);
+                if (hosts.isEmpty()) {
+                    literal.put(backend, application(backend));
+                }
+            }
+        }
+        if (literal.size() > configured.size() + configured.size() / 4) {
+            Set<StaticBackendConfig> present = Collections.newSetFromMap(new IdentityHashMap<>());
+            present.addAll(configured);
+            literal.keySet().retainAll(present);
+        }
+        names = found;
         if (!repeating && !names().isEmpty()) {
             repeating = true;
             worker.every(Duration.ofSeconds(INTERVAL_SECONDS), this::lookUp);
@@ -178,14 +204,6 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     private synchronized Set<String> names() {
-        Set<String> names = new LinkedHashSet<>();
-        for (StaticBackendConfig backend : configured) {
-            for (HostPort address : backend.addresses()) {
-                if (IpLiteral.parse(address.host()).isEmpty()) {
-                    names.add(address.host());
-                }
-            }
-        }
         return names;
     }
 
@@ -197,34 +215,39 @@ public final class StaticBackends implements AutoCloseable {
     public synchronized List<StaticApplication> preview(List<StaticBackendConfig> backends) {
         return applications(backends.stream()
                 .map(one -> one.local().isPresent()
-                                || one.addresses().stream()
-                                        .anyMatch(address ->
-                                                resolved(address).get(0).isUnresolved())
+                                || (!literal.containsKey(one)
+                                        && one.addresses().stream()
+                                                .anyMatch(address ->
+                                                        resolved(address).get(0).isUnresolved()))
                         ? one.at(EXAMPLE)
                         : one)
                 .toList());
     }
 
     private List<StaticApplication> applications(List<StaticBackendConfig> backends) {
-        List<StaticApplication> applications = new ArrayList<>();
-        for (StaticBackendConfig backend : backends) {
-            // A set, because two names may have the same address.
-            Set<InetSocketAddress> addresses = new LinkedHashSet<>();
-            for (HostPort address : backend.addresses()) {
-                addresses.addAll(resolved(address));
-            }
-            applications.add(new StaticApplication(
-                    backend.name(),
-                    List.copyOf(addresses),
-                    backend.listenPort().orElse(null),
-                    backend.protocol(),
-                    backend.domains(),
-                    backend.paths(),
-                    backend.version().orElse(null),
-                    backend.weight(),
-                    backend.options()));
+        return List.copyOf(backends.stream().map(this::application).toList());
+    }
+
+    private StaticApplication application(StaticBackendConfig backend) {
+        StaticApplication made = literal.get(backend);
+        if (made != null) {
+            return made;
         }
-        return List.copyOf(applications);
+        // A set, because two names may have the same address.
+        Set<InetSocketAddress> addresses = new LinkedHashSet<>();
+        for (HostPort address : backend.addresses()) {
+            addresses.addAll(resolved(address));
+        }
+        return new StaticApplication(
+                backend.name(),
+                List.copyOf(addresses),
+                backend.listenPort().orElse(null),
+                backend.protocol(),
+                backend.domains(),
+                backend.paths(),
+                backend.version().orElse(null),
+                backend.weight(),
+                backend.options());
     }
 
     private List<InetSocketAddress> resolved(HostPort address) {

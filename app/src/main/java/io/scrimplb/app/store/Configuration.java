@@ -1,8 +1,8 @@
 package io.scrimplb.app.store;
 
+import io.scrimplb.app.process.Difference;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -35,6 +35,11 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
         return contents;
     }
 
+    /** The documents that differ from those of another configuration. */
+    public Difference<Document> since(Configuration before) {
+        return Difference.by(document -> document.current().key(), before.documents.values(), documents.values());
+    }
+
     /** The documents with conflicts that an operator has to decide. */
     public List<DocumentKey> conflicting() {
         return documents.values().stream()
@@ -45,8 +50,8 @@ public record Configuration(SortedMap<DocumentKey, Document> documents) {
 
     /** A copy in which one document has another revision, without conflicts. */
     public Configuration with(Revision revision) {
-        Map<DocumentKey, Document> changed = new TreeMap<>(documents);
+        SortedMap<DocumentKey, Document> changed = new TreeMap<>(documents);
         changed.put(revision.key(), new Document(revision, List.of()));
-        return new Configuration(new TreeMap<>(changed));
+        return new Configuration(changed);
     }
 }

@@ -59,7 +59,11 @@ final class SharedConfigReaderTest {
                 "static-backends/b", "{'addresses': ['10.0.0.2:80']}",
                 "applications/a", "{'max-in-flight': 1}",
                 "applications/b", "{'maintenance': {}}");
-        SharedConfig next = SharedConfigReader.read(fresh.texts(), first).config();
+        SharedConfigReader reader = new SharedConfigReader(first);
+        reader.put("static-backends", "b", Optional.of("{\"addresses\": [\"10.0.0.2:80\"]}"));
+        reader.put("static-backends", "gone", Optional.empty());
+        reader.put("applications", "b", Optional.of("{\"maintenance\": {}}"));
+        SharedConfig next = reader.result().config();
         assertThat(next.staticBackends()).isEqualTo(fresh.config().staticBackends());
         assertThat(next.staticBackends().get(0))
                 .isSameAs(first.config().staticBackends().get(0));
@@ -67,7 +71,7 @@ final class SharedConfigReaderTest {
         assertThat(next.application("b").maintenance()).isPresent();
 
         SharedConfigReader.Result faulty = read("applications/a", "{'max-in-flight': -1}");
-        assertThat(SharedConfigReader.read(faulty.texts(), faulty).problems()).hasSize(1);
+        assertThat(new SharedConfigReader(faulty).result().problems()).hasSize(1);
     }
 
     @Test

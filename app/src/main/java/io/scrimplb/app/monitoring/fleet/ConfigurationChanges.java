@@ -1,6 +1,8 @@
 package io.scrimplb.app.monitoring.fleet;
 
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.store.Configuration;
+import io.scrimplb.app.store.Document;
 import io.scrimplb.app.store.Revision;
 import java.util.HashSet;
 import java.util.Set;
@@ -10,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** Writes changes of the shared configuration to the {@link EventLog}, with who made them. Thread-safe. */
 public final class ConfigurationChanges implements Consumer<Configuration> {
     private final EventLog events;
-    private @Nullable Set<String> known;
+    private final Set<String> known = new HashSet<>();
+    private @Nullable Configuration before;
 
     public ConfigurationChanges(EventLog events) {
         this.events = events;
@@ -19,26 +22,26 @@ public final class ConfigurationChanges implements Consumer<Configuration> {
     /** Takes the current configuration. The first one is not news. */
     @Override
     public synchronized void accept(Configuration now) {
-        Set<String> before = known;
-        Set<String> revisions = new HashSet<>();
-        now.documents().forEach((key, document) -> {
+        Difference<Document> changed = now.since(before == null ? Configuration.EMPTY : before);
+        for (Document document : changed.added()) {
             Revision current = document.current();
-            revisions.add(current.id());
-            if (before != null && !before.contains(current.id())) {
+            if (before != null && !known.contains(current.id())) {
                 events.add(new ClusterEvent(
                         ClusterEvent.Severity.INFO,
                         "configuration-changed",
-                        key.toString(),
+                        current.key().toString(),
                         text(current),
                         current.id()));
             }
-        });
-        known = revisions;
+        }
+        changed.removed().forEach(document -> known.remove(document.current().id()));
+        changed.added().forEach(document -> known.add(document.current().id()));
+        before = now;
     }
 
     /** Whether nothing has changed the document since this revision, so that it can be undone. */
     public synchronized boolean isCurrent(String revision) {
-        return known != null && known.contains(revision);
+        return known.contains(revision);
     }
 
     private static String text(Revision revision) {

@@ -13,6 +13,7 @@ import io.scrimplb.app.config.StaticBackendConfig;
 import io.scrimplb.app.config.schema.EffectiveValue;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.config.schema.ValueOrigin;
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.routing.registry.ApplicationNames;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointLabels;
@@ -87,9 +88,11 @@ public final class ChangeEffects {
 
     /** The effects of replacing one configuration by another. Call it once. */
     public Effects of(SharedConfig before, SharedConfig after) {
-        known.applications().forEach(application -> endpoints(application, before, after));
-        Set<String> names = new TreeSet<>(before.applications().keySet());
-        names.addAll(after.applications().keySet());
+        Set<String> names = new TreeSet<>(Difference.keys(before.applications(), after.applications()));
+        boolean ofAll = !before.members().equals(after.members());
+        known.applications().stream()
+                .filter(application -> ofAll || names.contains(application.name()))
+                .forEach(application -> endpoints(application, before, after));
         for (String name : names) {
             if (!before.application(name).equals(after.application(name))) {
                 maintenance(
@@ -103,7 +106,7 @@ public final class ChangeEffects {
                 checkNames(name, after.application(name));
             }
         }
-        settings(before, after);
+        settings(before, after, names);
         staticBackends(before, after);
         new TreeMap<>(after.members()).forEach((name, state) -> {
             if (state != before.members().get(name)) {
@@ -226,14 +229,13 @@ public final class ChangeEffects {
         }
     }
 
-    private void settings(SharedConfig before, SharedConfig after) {
+    private void settings(SharedConfig before, SharedConfig after, Set<String> decided) {
         ApplicationDefaults old = fromFile.with(before);
         ApplicationDefaults now = fromFile.with(after);
         if (!before.defaults().equals(after.defaults())) {
             compare("applications that set nothing themselves", "", old, now);
         }
-        Set<String> names = new TreeSet<>(before.applications().keySet());
-        names.addAll(after.applications().keySet());
+        Set<String> names = new TreeSet<>(decided);
         names.removeIf(name -> before.application(name)
                 .settings()
                 .equals(after.application(name).settings()));
@@ -299,8 +301,9 @@ public final class ChangeEffects {
     }
 
     private void staticBackends(SharedConfig before, SharedConfig after) {
-        Map<String, StaticBackendConfig> old = byName(before);
-        Map<String, StaticBackendConfig> now = byName(after);
+        Difference<StaticBackendConfig> changed = after.staticBackendsSince(before);
+        Map<String, StaticBackendConfig> old = byName(changed.removed());
+        Map<String, StaticBackendConfig> now = byName(changed.added());
         now.forEach((name, backend) -> {
             if (!backend.equals(old.get(name))) {
                 checkLogins(
@@ -325,9 +328,9 @@ public final class ChangeEffects {
         return backend.addresses().stream().map(HostPort::toString).collect(Collectors.joining(", "));
     }
 
-    private static Map<String, StaticBackendConfig> byName(SharedConfig config) {
+    private static Map<String, StaticBackendConfig> byName(List<StaticBackendConfig> backends) {
         Map<String, StaticBackendConfig> byName = new TreeMap<>();
-        config.staticBackends().forEach(backend -> byName.put(backend.name(), backend));
+        backends.forEach(backend -> byName.put(backend.name(), backend));
         return byName;
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.control;
 
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.process.LogLimiter;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
@@ -7,6 +8,9 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
@@ -19,8 +23,7 @@ final class RouteLog {
 
     private final Logger log;
     private final LogLimiter limiter;
-    private Map<String, String> logged = Map.of();
-    private Map<String, RolloutPlan> plans = Map.of();
+    private List<ApplicationStatus> logged = List.of();
 
     RouteLog(Logger log) {
         this.log = log;
@@ -32,38 +35,38 @@ final class RouteLog {
     }
 
     void settle(List<ApplicationStatus> applications, Instant at) {
-        Map<String, String> now = new HashMap<>();
-        for (ApplicationStatus application : applications) {
+        Difference<ApplicationStatus> changed = Difference.by(ApplicationStatus::name, logged, applications);
+        logged = applications;
+        Map<String, ApplicationStatus> before = new HashMap<>();
+        changed.removed().forEach(application -> before.put(application.name(), application));
+        Set<String> gone = new TreeSet<>(before.keySet());
+        for (ApplicationStatus application : changed.added()) {
+            ApplicationStatus old = before.get(application.name());
+            gone.remove(application.name());
             String state = state(application);
-            now.put(application.name(), state);
-            if (!state.equals(logged.get(application.name())) && limiter.take(at)) {
+            if ((old == null || !state.equals(state(old))) && limiter.take(at)) {
                 log.info("application {}: {}", application.name(), state);
             }
         }
-        for (String name : logged.keySet()) {
-            if (!now.containsKey(name) && limiter.take(at)) {
+        for (String name : gone) {
+            if (limiter.take(at)) {
                 log.info("application {}: gone", name);
             }
         }
-        logged = now;
-        settleVersions(applications, at);
+        changed.added().forEach(application -> settleVersions(before.get(application.name()), application, at));
     }
 
-    private void settleVersions(List<ApplicationStatus> applications, Instant at) {
-        Map<String, RolloutPlan> now = new HashMap<>();
-        for (ApplicationStatus application : applications) {
-            RolloutPlan plan = application.rollout().plan();
-            if (!plan.versions().isEmpty()) {
-                now.put(application.name(), plan);
-                for (RolloutPlan.Entry change :
-                        plan.changesSince(plans.getOrDefault(application.name(), RolloutPlan.NONE))) {
-                    if (limiter.take(at)) {
-                        log.info("application {}: version {}", application.name(), change.sentence());
-                    }
-                }
+    private void settleVersions(@Nullable ApplicationStatus before, ApplicationStatus application, Instant at) {
+        RolloutPlan plan = application.rollout().plan();
+        if (plan.versions().isEmpty()) {
+            return;
+        }
+        for (RolloutPlan.Entry change : plan.changesSince(
+                before == null ? RolloutPlan.NONE : before.rollout().plan())) {
+            if (limiter.take(at)) {
+                log.info("application {}: version {}", application.name(), change.sentence());
             }
         }
-        plans = now;
     }
 
     private static String state(ApplicationStatus application) {

@@ -5,6 +5,7 @@ import io.scrimplb.membership.Claims;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,8 +17,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -39,7 +42,13 @@ final class ApplicationTable {
     private final ApplicationQuota quota;
     private final ReachabilityChecks reachability;
     private final ClaimTable claims;
-    private final Map<String, RegisteredApplication> applications = new TreeMap<>();
+    private final SortedMap<String, RegisteredApplication> applications = new TreeMap<>();
+    /** Those with retained offers or remembered requests. Time and reachability matter only for these few. */
+    private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
+
+    private final Consumer<RegisteredApplication> tracker = this::track;
+    private Derived.@Nullable Surroundings surroundings;
+
     /** Why applications of a source are left out altogether, by source. */
     private final Map<String, String> refusals = new TreeMap<>();
     /** Names of the applications that each source offers now. */
@@ -63,7 +72,12 @@ final class ApplicationTable {
         this.rememberFor = original.rememberFor;
         this.quota = quota;
         this.claims = original.claims.copy();
-        original.applications.forEach((name, one) -> applications.put(name, one.copy(claims, reachability)));
+        applications.putAll(original.applications);
+        applications.replaceAll((name, one) -> one.copy(claims, reachability, tracker));
+        original.leftovers
+                .keySet()
+                .forEach(name -> leftovers.put(name, Objects.requireNonNull(applications.get(name))));
+        surroundings = original.surroundings;
         refusals.putAll(original.refusals);
         namesBySource.putAll(original.namesBySource);
     }
@@ -71,6 +85,41 @@ final class ApplicationTable {
     /** Replaces the policy after a reload. All offers have to be replaced after it. */
     void policy(ClaimPolicy next) {
         claims.policy(next);
+    }
+
+    private void track(RegisteredApplication application) {
+        if (application.retained().isEmpty() && application.rememberedSince() == null) {
+            leftovers.remove(application.name(), application);
+        } else if (applications.get(application.name()) == application) {
+            leftovers.put(application.name(), application);
+        }
+    }
+
+    /** The applications with retained offers or remembered requests, by name. */
+    Collection<RegisteredApplication> leftovers() {
+        return List.copyOf(leftovers.values());
+    }
+
+    /** Drops what was derived in other surroundings. */
+    void deriveIn(Derived.Surroundings present) {
+        if (!present.equals(surroundings)) {
+            forgetDerived();
+            surroundings = present;
+        }
+    }
+
+    void forgetDerived() {
+        applications.values().forEach(RegisteredApplication::forgetDerived);
+    }
+
+    void forgetDerived(Set<String> names) {
+        names.stream().map(applications::get).filter(Objects::nonNull).forEach(RegisteredApplication::forgetDerived);
+    }
+
+    /** The routes that an application has got. */
+    List<String> routes(String name) {
+        RegisteredApplication application = applications.get(name);
+        return application == null ? List.of() : application.derived().routes;
     }
 
     ClaimTable claims() {
@@ -146,7 +195,7 @@ final class ApplicationTable {
 
     /** Retained offers of all applications that no present member offers. */
     Stream<Offer> neededRetained() {
-        return applications.values().stream().flatMap(application -> application.retained().needed().stream());
+        return leftovers.values().stream().flatMap(application -> application.retained().needed().stream());
     }
 
     /**
@@ -156,7 +205,7 @@ final class ApplicationTable {
      */
     boolean reachabilityChanged(InetSocketAddress endpoint, Instant now) {
         boolean changed = false;
-        for (RegisteredApplication application : List.copyOf(applications.values())) {
+        for (RegisteredApplication application : leftovers()) {
             changed |= application.reachabilityChanged(endpoint, now);
         }
         return changed;
@@ -164,7 +213,7 @@ final class ApplicationTable {
 
     /** Removes the retained offers of a backend. */
     void removeRetained(String source, Instant now) {
-        for (RegisteredApplication application : List.copyOf(applications.values())) {
+        for (RegisteredApplication application : leftovers()) {
             application.removeRetained(source, now);
             removeIfGone(application);
         }
@@ -225,6 +274,12 @@ final class ApplicationTable {
      * @param removed whether the source has removed the application of a name on purpose. If nobody else offers it, it is not remembered
      */
     void replace(String source, Map<String, Offer> offers, Predicate<String> removed, Instant now) {
+        replace(source, names(source), offers, removed, now);
+    }
+
+    /** The same for some offers. Of the others, those in {@code mayBeGone} are removed, and the rest stay. */
+    void replace(
+            String source, Set<String> mayBeGone, Map<String, Offer> offers, Predicate<String> removed, Instant now) {
         refusals.remove(source);
         Set<String> accepted = new LinkedHashSet<>();
         offers.forEach((name, offer) -> {
@@ -234,11 +289,19 @@ final class ApplicationTable {
                 application.put(offer, now);
             }
         });
-        Set<String> before = accepted.isEmpty() ? namesBySource.remove(source) : namesBySource.put(source, accepted);
+        List<String> gone =
+                mayBeGone.stream().filter(name -> !accepted.contains(name)).toList();
+        if (!gone.isEmpty() || !names(source).containsAll(accepted)) {
+            // A copy of the table shares the set.
+            Set<String> all = new LinkedHashSet<>(names(source));
+            gone.forEach(all::remove);
+            all.addAll(accepted);
+            namesBySource.compute(source, (same, before) -> all.isEmpty() ? null : all);
+        }
         boolean left = false;
-        for (String name : before == null ? Set.<String>of() : before) {
+        for (String name : gone) {
             RegisteredApplication application = applications.get(name);
-            if (application != null && !accepted.contains(name)) {
+            if (application != null) {
                 application.remove(source, removed.test(name), now);
                 removeIfGone(application);
                 left = true;
@@ -252,7 +315,7 @@ final class ApplicationTable {
 
     /** What is remembered of members with the cluster secret gives way to what they offer now. */
     private void limitTrustedRemembered(Instant now) {
-        List<RegisteredApplication> latestFirst = applications.values().stream()
+        List<RegisteredApplication> latestFirst = leftovers.values().stream()
                 .filter(application -> application.isOnlyRemembered() && application.isTrusted())
                 .sorted(Comparator.comparing(ApplicationTable::since).reversed())
                 .toList();
@@ -272,7 +335,7 @@ final class ApplicationTable {
      * others.
      */
     private void limitRemembered(Instant now) {
-        List<RegisteredApplication> latestFirst = applications.values().stream()
+        List<RegisteredApplication> latestFirst = leftovers.values().stream()
                 .filter(application -> !application.limitedRemembered().isEmpty())
                 .sorted(Comparator.comparing(ApplicationTable::since).reversed())
                 .toList();
@@ -303,7 +366,7 @@ final class ApplicationTable {
      */
     boolean expire(Instant now) {
         boolean changed = false;
-        for (RegisteredApplication application : List.copyOf(applications.values())) {
+        for (RegisteredApplication application : leftovers()) {
             changed |= application.expireRetained(now);
             Instant end = forgottenAt(application);
             if (end != null && !end.isAfter(now)) {
@@ -317,7 +380,7 @@ final class ApplicationTable {
 
     /** When {@link #expire} has to be called next. */
     Optional<Instant> deadline() {
-        return applications.values().stream()
+        return leftovers.values().stream()
                 .flatMap(application -> Stream.concat(
                         Stream.ofNullable(forgottenAt(application)), application.retained().deadline().stream()))
                 .min(Comparator.naturalOrder());
@@ -346,13 +409,13 @@ final class ApplicationTable {
                             + " applications are known already; it is left out");
             return null;
         }
-        RegisteredApplication application = new RegisteredApplication(name, claims, reachability);
+        RegisteredApplication application = new RegisteredApplication(name, claims, reachability, tracker);
         applications.put(name, application);
         return application;
     }
 
     private boolean makeRoom(boolean limited, Instant now) {
-        Optional<RegisteredApplication> oldest = applications.values().stream()
+        Optional<RegisteredApplication> oldest = leftovers.values().stream()
                 .filter(application -> application.isOnlyRemembered() && !(limited && application.isTrusted()))
                 .min(Comparator.comparing(RegisteredApplication::isTrusted).thenComparing(ApplicationTable::since));
         oldest.ifPresent(application -> {
@@ -365,12 +428,13 @@ final class ApplicationTable {
     private void removeIfGone(RegisteredApplication application) {
         if (application.isGone()) {
             applications.remove(application.name(), application);
+            leftovers.remove(application.name(), application);
         }
     }
 
     /** As {@link Registry#clockSet}. */
     void clockSet(Duration step) {
-        applications.values().forEach(application -> application.clockSet(step));
+        leftovers.values().forEach(application -> application.clockSet(step));
     }
 
     private @Nullable Instant forgottenAt(RegisteredApplication application) {

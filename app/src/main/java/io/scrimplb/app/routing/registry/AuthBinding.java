@@ -38,7 +38,7 @@ final class AuthBinding {
     private final RegistryPolicy policy;
     private final List<LoginConfig> logins;
     private final Map<String, RegisteredApplication> applications;
-    private final Map<String, Set<String>> hosts;
+
     private final List<ProblemFinder.Finding> findings;
 
     /** The users of one filter, and who has set it. */
@@ -47,16 +47,14 @@ final class AuthBinding {
     /** By the hosts that ask for them. */
     private final Map<String, Set<Passwords>> passwords = new HashMap<>();
 
-    /** @param hosts of each application */
     AuthBinding(
             RegistryPolicy policy,
             Map<String, RegisteredApplication> applications,
-            Map<String, Set<String>> hosts,
             List<ProblemFinder.Finding> findings) {
         this.policy = policy;
         this.logins = policy.forwarding().logins();
         this.applications = applications;
-        this.hosts = hosts;
+
         this.findings = findings;
     }
 
@@ -291,7 +289,7 @@ final class AuthBinding {
     }
 
     private Set<String> hosts(String name) {
-        return hosts.getOrDefault(name, Set.of());
+        return application(name).derived().routes.hosts();
     }
 
     private RegisteredApplication application(String name) {

@@ -51,6 +51,10 @@ public record ClaimPolicy(
                 Optional.empty());
     }
 
+    ClaimPolicy with(ApplicationDefaults other) {
+        return new ClaimPolicy(allowedListenPorts, allowedDomains, defaultListenPort, other, tls, names, consoleDomain);
+    }
+
     /** Whether the console is served at its domain, which it is only by HTTPS. */
     boolean servesConsole() {
         return consoleDomain.isPresent() && tls.on() && tls.terminates(defaultListenPort);

@@ -45,6 +45,12 @@ final class ClaimTable {
         ports.values().forEach(PortUsage::settle);
     }
 
+    /** Takes a policy that differs only in the settings of applications, which decide no claim. */
+    void otherSettings(ClaimPolicy next) {
+        policy = next;
+        ports.values().forEach(usage -> usage.policy(next));
+    }
+
     ClaimPolicy policy() {
         return policy;
     }

@@ -22,7 +22,6 @@ public record LeaseStatus(
             LeasedApplication known,
             ApplicationTable applications,
             OperatorDecisions decisions,
-            Map<String, RouteTexts> routes,
             Map<String, Set<String>> problems) {
         String name = applications.names(known.id()).stream().findFirst().orElse("");
         RegisteredApplication application = applications.applications().get(name);
@@ -40,7 +39,7 @@ public record LeaseStatus(
                 hosts = offer.routes().hosts();
             }
         }
-        return new LeaseStatus(known.id(), name, hosts, routes.getOrDefault(name, RouteTexts.NONE), all);
+        return new LeaseStatus(known.id(), name, hosts, applications.routes(name), all);
     }
 
     public LeaseStatus {

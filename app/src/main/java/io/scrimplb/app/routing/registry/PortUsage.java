@@ -60,6 +60,12 @@ final class PortUsage {
                 || !claimants(RouteSet.Kind.PASSTHROUGH).isEmpty();
     }
 
+    boolean hasLimitedClaims() {
+        return byKind.values().stream()
+                .anyMatch(claimants ->
+                        !claimants.isEmpty() && claimants.lastKey().rank().limited());
+    }
+
     ListenPort port() {
         return port;
     }

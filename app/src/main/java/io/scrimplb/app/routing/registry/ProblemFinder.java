@@ -7,6 +7,7 @@ import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.rollout.RolloutPlan;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -37,35 +38,25 @@ final class ProblemFinder {
 
     private final Problems current = new Problems();
     private Map<String, Set<String>> bySource = Map.of();
-    /** The tenant of each application that has one. */
-    private final Map<Subject, String> tenants = new HashMap<>();
+    private Map<String, RegisteredApplication> applications = Map.of();
 
     private final Map<String, Integer> shownByTenant = new HashMap<>();
 
     /** The present problems; known ones keep their date. */
     List<Problem> find(
             RouteAssignment assignment,
-            Collection<RegisteredApplication> applications,
+            Map<String, RegisteredApplication> present,
             Collection<Finding> others,
             Instant now) {
         Set<Problem> found = new LinkedHashSet<>();
         Map<String, Set<String>> lines = new HashMap<>();
         shownByTenant.clear();
-        tenants.clear();
-        applications.stream()
-                .filter(application -> !application.isTrusted())
-                .forEach(application -> tenants.put(Subject.application(application.name()), application.tenant()));
+        applications = present;
         others.forEach(other -> add(found, lines, other, now));
-        for (RegisteredApplication application : applications) {
-            Subject subject = Subject.application(application.name());
-            for (Offer offer : application.offers()) {
-                offer.refusals()
-                        .forEach(refusal -> add(found, lines, new Finding(subject, refusal, offer.source()), now));
-            }
-            leftOut(application).forEach(finding -> add(found, lines, finding, now));
-            unserved(application).ifPresent(finding -> add(found, lines, finding, now));
-            overruled(application).forEach(finding -> add(found, lines, finding, now));
-            for (String loss : assignment.losses(application.name())) {
+        present.forEach((name, application) -> {
+            ofItsOffers(application).forEach(finding -> add(found, lines, finding, now));
+            for (String loss : assignment.losses(name)) {
+                Subject subject = Subject.application(name);
                 boolean shown = false;
                 for (Offer offer : application.offersInUse()) {
                     shown |= addLine(lines, offer.source(), subject + " " + loss);
@@ -74,10 +65,26 @@ final class ProblemFinder {
                     add(found, lines, new Finding(subject, loss), now);
                 }
             }
-        }
+        });
         current.set(found);
         bySource = lines;
         return current.get();
+    }
+
+    private static List<Finding> ofItsOffers(RegisteredApplication application) {
+        Derived derived = application.derived();
+        if (derived.findings == null) {
+            List<Finding> findings = new ArrayList<>();
+            Subject subject = Subject.application(application.name());
+            for (Offer offer : application.offers()) {
+                offer.refusals().forEach(refusal -> findings.add(new Finding(subject, refusal, offer.source())));
+            }
+            findings.addAll(leftOut(application));
+            unserved(application).ifPresent(findings::add);
+            findings.addAll(overruled(application));
+            derived.findings = List.copyOf(findings);
+        }
+        return derived.findings;
     }
 
     /** What members offer and do not get, by handle. The lines are sent to the members. */
@@ -114,7 +121,9 @@ final class ProblemFinder {
 
     /** Whether operators see one more problem of this tenant. Its members are always told. */
     private boolean isShown(Finding finding) {
-        return Optional.ofNullable(tenants.get(finding.subject()))
+        return Optional.ofNullable(applications.get(finding.subject().name()))
+                .filter(application -> finding.subject().kind().equals(Subject.APPLICATION) && !application.isTrusted())
+                .map(RegisteredApplication::tenant)
                 .or(() -> Optional.ofNullable(finding.source()).flatMap(LeasedApplication::token))
                 .filter(tenant -> !tenant.isEmpty())
                 .map(tenant -> shownByTenant.merge(tenant, 1, Integer::sum) <= MAX_PROBLEMS_PER_TENANT)
@@ -136,7 +145,8 @@ final class ProblemFinder {
     static List<Finding> openPorts(ProxySpec spec, Map<String, RegisteredApplication> applications, Set<String> auto) {
         List<Finding> findings = new ArrayList<>();
         for (UpstreamSpec upstream : spec.upstreams()) {
-            RegisteredApplication application = applications.get(upstream.name());
+            RegisteredApplication application =
+                    upstream.connection().protocol() == EndpointProtocol.RAW ? applications.get(upstream.name()) : null;
             if (application == null || upstream.filters().stream().anyMatch(AllowSpec.class::isInstance)) {
 
                 continue;

@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -55,15 +56,23 @@ final class RegisteredApplication {
     /** When the remembered requests lost their last endpoint; null without such requests. */
     private @Nullable Instant rememberedSince;
 
-    RegisteredApplication(String name, ClaimTable claims, ReachabilityChecks reachability) {
+    private final Consumer<RegisteredApplication> changed;
+    private Derived derived = new Derived();
+
+    /** @param changed gets this application after each change */
+    RegisteredApplication(
+            String name, ClaimTable claims, ReachabilityChecks reachability, Consumer<RegisteredApplication> changed) {
+        this.changed = changed;
         this.name = name;
         this.claims = claims;
         this.retained = new RetainedOffers(reachability);
     }
 
     /** A copy in a copy of the tables. */
-    RegisteredApplication copy(ClaimTable otherClaims, ReachabilityChecks reachability) {
-        RegisteredApplication copy = new RegisteredApplication(name, otherClaims, reachability);
+    RegisteredApplication copy(
+            ClaimTable otherClaims, ReachabilityChecks reachability, Consumer<RegisteredApplication> listener) {
+        RegisteredApplication copy = new RegisteredApplication(name, otherClaims, reachability, listener);
+        copy.derived = derived.copy();
         copy.offers.putAll(offers);
         copy.retained.copyFrom(retained);
         copy.requests = requests;
@@ -78,6 +87,14 @@ final class RegisteredApplication {
 
     String name() {
         return name;
+    }
+
+    Derived derived() {
+        return derived;
+    }
+
+    void forgetDerived() {
+        derived = new Derived();
     }
 
     /** Adds or replaces an offer. */
@@ -195,12 +212,15 @@ final class RegisteredApplication {
 
     /** Heap that it takes. */
     long bytes(ApplicationCost cost) {
-        return isOnlyRemembered()
-                ? rememberedBytes(cost)
-                : cost.application()
-                        + Stream.concat(offers.values().stream(), retained.inUse().stream())
-                                .mapToLong(cost::offer)
-                                .sum();
+        if (derived.bytes == 0) {
+            derived.bytes = isOnlyRemembered()
+                    ? rememberedBytes(cost)
+                    : cost.application()
+                            + Stream.concat(offers.values().stream(), retained.inUse().stream())
+                                    .mapToLong(cost::offer)
+                                    .sum();
+        }
+        return derived.bytes;
     }
 
     /** Heap that it takes while it is only remembered. */
@@ -351,7 +371,11 @@ final class RegisteredApplication {
      */
     void planVersions(Rollouts rollouts, boolean settled, Instant now) {
         RolloutPlan before = plan;
-        List<OfferedVersion> versions = offeredVersions();
+        List<OfferedVersion> versions = derived.versions;
+        if (versions == null) {
+            versions = offeredVersions();
+            derived.versions = versions;
+        }
         plan = rollouts.plan(name, versions, settled, now);
         // The plan decides whose routes count, and whether present members replace those that are away. If these are
         // needed again, their versions change the plan once more.
@@ -479,6 +503,8 @@ final class RegisteredApplication {
             claims.replace(name, requests, next);
             requests = next.size() == 1 ? Set.copyOf(next) : next;
         }
+        forgetDerived();
+        changed.accept(this);
     }
 
     /** The operator's protocol, else one of trusted members, else any; the present one if it is among them. */

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.certificates.TlsMaterial;
 import io.scrimplb.app.config.Effects;
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
@@ -24,7 +25,6 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashSet;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,6 +60,7 @@ public final class Registry {
     private final ApplicationQuota quota;
     private final EndpointAddressRules addresses;
     private final OfferIntake intake;
+    private final StaticOffers statics;
     private final ReachabilityChecks reachability;
     private final RoutingTable table;
     /** Applications that were announced without a backend process, by id. */
@@ -67,7 +68,6 @@ public final class Registry {
 
     private RegistryPolicy policy;
     private TlsMaterial material;
-    private List<StaticApplication> staticApplications = List.of();
 
     /** Whether {@link #table} has to be updated. */
     private boolean stale = true;
@@ -108,13 +108,14 @@ public final class Registry {
                 new ApplicationTable(policy.claims(), policy.retention().rememberFor(), quota, reachability);
         this.intake = new OfferIntake(policy.claims(), addresses, quota, applications);
         this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses, true);
+        this.statics = new StaticOffers(intake, applications);
     }
 
     private Registry(Registry original) {
         this.policy = original.policy;
         this.clock = original.clock;
         this.material = original.material;
-        this.staticApplications = original.staticApplications;
+
         this.admitted = original.admitted;
         this.leased.putAll(original.leased);
         this.quota = new ApplicationQuota(original.quota);
@@ -124,6 +125,8 @@ public final class Registry {
         this.applications = new ApplicationTable(original.applications, quota, reachability);
         this.intake = new OfferIntake(policy.claims(), addresses, quota, applications);
         this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses, false);
+        table.reuse(original.table);
+        this.statics = new StaticOffers(original.statics, intake, applications);
     }
 
     /** A copy on which a change can be tried, on any one thread. It shares nothing that changes. Its versions keep doing what they do now. */
@@ -331,12 +334,9 @@ public final class Registry {
 
     /** @param complete false if some may be missing by accident */
     public boolean staticApplications(List<StaticApplication> fromFile, boolean complete) {
-        staticApplications = List.copyOf(fromFile);
-        Map<String, Offer> offers = new LinkedHashMap<>();
-        fromFile.forEach(application -> offers.putIfAbsent(application.name(), intake.fromFile(application)));
-        applications.replace(Offer.STATIC, offers, name -> complete, clock.instant());
-        stale = true;
-        return true;
+        boolean changed = statics.replace(fromFile, complete, clock.instant());
+        stale |= changed;
+        return changed;
     }
 
     /**
@@ -344,18 +344,36 @@ public final class Registry {
      * forbidden endpoints stay forbidden.
      */
     public boolean policy(RegistryPolicy next) {
-        boolean sameOffers = next.judgesLike(policy);
-        boolean renames = !next.claims().names().equals(policy.claims().names());
+        RegistryPolicy before = policy;
         policy = new RegistryPolicy(
                 next.claims(), policy.retention(), next.forwarding(), next.forbiddenEndpoints(), next.shared());
+        Optional<Set<String>> concerned = next.judgesOtherwise(before);
+        boolean sameOffers = concerned.filter(Set::isEmpty).isPresent();
+        Set<String> decided =
+                Difference.keys(before.shared().applications(), next.shared().applications());
+        if (concerned.isEmpty() || !next.forwarding().equals(before.forwarding())) {
+            applications.forgetDerived();
+        } else if (sameOffers
+                && decided.isEmpty()
+                && next.shared().members().equals(before.shared().members())) {
+            return false;
+        }
+        applications.forgetDerived(decided);
         stale = true;
         if (sameOffers) {
             return true;
         }
-        applications.policy(next.claims());
         intake.policy(next.claims());
+        if (concerned.isPresent() && members.away().isEmpty()) {
+            applications.claims().otherSettings(next.claims());
+            updateOffersOf(concerned.get());
+            return true;
+        }
+        applications.policy(next.claims());
         addresses.forbid(next.forbiddenEndpoints());
-        staticApplications(staticApplications);
+        concerned.ifPresent(applications::forgetDerived);
+        statics.check(name -> concerned.map(names -> names.contains(name)).orElse(true), clock.instant());
+        boolean renames = !next.claims().names().equals(before.claims().names());
         if (renames) {
             applications.rename(this::updateAllOffers, clock.instant());
         } else {
@@ -401,7 +419,7 @@ public final class Registry {
         if (members.away().isEmpty()) {
             return List.of();
         }
-        Set<String> inUse = applications.applications().values().stream()
+        Set<String> inUse = applications.leftovers().stream()
                 .flatMap(application -> application.retained().inUse().stream())
                 .map(Offer::source)
                 .collect(Collectors.toSet());
@@ -471,6 +489,7 @@ public final class Registry {
                 || table.deadline().filter(due -> !due.isAfter(now)).isPresent();
         boolean moved = addresses.interfacesChanged(now);
         if (moved) {
+            applications.forgetDerived();
             updateAllOffers();
         }
         boolean changed =
@@ -618,6 +637,17 @@ public final class Registry {
 
     private void updateOffers(LeasedApplication known) {
         intake.replace(known.id(), known.address(), known.announcement(), known.facts(), clock.instant());
+    }
+
+    /** For applications whose settings have changed. One that was left out may fit now. */
+    private void updateOffersOf(Set<String> names) {
+        applications.forgetDerived(names);
+        statics.check(names::contains, clock.instant());
+        Predicate<String> offersOne = source -> applications.refusals().containsKey(source)
+                || names.stream().anyMatch(applications.names(source)::contains);
+        members.present().stream().filter(known -> offersOne.test(known.handle)).forEach(this::updateOffers);
+        leased.values().stream().filter(known -> offersOne.test(known.id())).forEach(this::updateOffers);
+        useFreedRoom();
     }
 
     private void updateAllOffers() {

@@ -35,9 +35,12 @@ public record RegistryPolicy(
         this(claims, retention, forwarding, forbiddenEndpoints, SharedConfig.EMPTY);
     }
 
-    /** Whether both lead to the same offers, if the same is announced. */
-    boolean judgesLike(RegistryPolicy other) {
-        return claims.equals(other.claims) && forbiddenEndpoints.equals(other.forbiddenEndpoints);
+    /** The applications that may get other offers with the other policy, if the same is announced. Empty if that may be any. */
+    Optional<Set<String>> judgesOtherwise(RegistryPolicy other) {
+        return claims.equals(other.claims.with(claims.defaults()))
+                        && forbiddenEndpoints.equals(other.forbiddenEndpoints)
+                ? claims.defaults().differences(other.claims.defaults())
+                : Optional.empty();
     }
 
     /**

@@ -10,12 +10,13 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -54,11 +55,10 @@ public record RegistryStatus(
     /** @param rememberFor how long applications without endpoints keep their routes */
     static RegistryStatus of(
             MemberTable members,
-            Collection<RegisteredApplication> applications,
+            ApplicationTable applications,
             OperatorDecisions decisions,
             Rollouts rollouts,
             List<LeaseStatus> leases,
-            Map<String, RouteTexts> routes,
             List<Problem> problems,
             Duration rememberFor) {
         Set<String> suspected = new HashSet<>();
@@ -70,8 +70,7 @@ public record RegistryStatus(
             shownMembers.add(known.status());
         }
         Set<String> needed = new HashSet<>();
-        applications.forEach(
-                application -> application.retained().needed().forEach(offer -> needed.add(offer.source())));
+        applications.neededRetained().forEach(offer -> needed.add(offer.source()));
         members.away().stream()
                 .filter(known -> needed.contains(known.handle))
                 .forEach(known -> shownMembers.add(known.status()));
@@ -80,23 +79,24 @@ public record RegistryStatus(
         shownMembers.forEach(member -> origins.put(member.handle(), new EndpointStatus.Origin(member.host(), "")));
         List<ApplicationStatus> shownApplications = new ArrayList<>();
         Map<String, OwnSettings> ownSettings = new HashMap<>();
-        for (RegisteredApplication application : applications) {
-            RouteTexts texts = routes.getOrDefault(application.name(), RouteTexts.NONE);
-            shownApplications.add(of(
-                    application,
-                    decisions,
-                    rollouts.status(application.name()),
-                    texts,
-                    suspected,
-                    origins,
-                    rememberFor));
-            application.decisiveOffer().ifPresent(offer -> {
-                String written = offer.terms().written();
-                if (written != null) {
-                    ownSettings.put(application.name(), new OwnSettings(offer.source(), written));
-                }
-            });
-        }
+        applications.applications().forEach((name, application) -> {
+            Derived derived = application.derived();
+            RolloutStatus rollout = rollouts.status(name);
+            ApplicationStatus status = derived.status;
+            if (status == null || !Objects.equals(rollout, status.rollout())) {
+                status = of(application, decisions, rollout, derived.routes, suspected, origins, rememberFor);
+                derived.status = status;
+                derived.ownSettings = application
+                        .decisiveOffer()
+                        .flatMap(offer -> Optional.ofNullable(offer.terms().written())
+                                .map(text -> new OwnSettings(offer.source(), text)))
+                        .orElse(null);
+            }
+            shownApplications.add(status);
+            if (derived.ownSettings != null) {
+                ownSettings.put(name, derived.ownSettings);
+            }
+        });
         return new RegistryStatus(shownMembers, shownApplications, leases, problems, ownSettings);
     }
 

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
@@ -48,6 +49,9 @@ final class RouteAssignment {
 
     private final Set<String> decryptedForTrusted = new HashSet<>();
     private final SortedMap<Claimant, List<String>> decryptedForLimited = new TreeMap<>();
+
+    /** The routes of the assignment before, for those that stay. */
+    private final Map<Integer, EarlierRoutes> earlier = new HashMap<>();
 
     private record ClaimOnHost(String host, RouteClaim claim) {}
 
@@ -85,9 +89,16 @@ final class RouteAssignment {
     /**
      * @param limitedWait whether members with join tokens get nothing yet, because members with the cluster secret may
      *     still come
+     * @param before the last {@link #routesByPort}. Routes that stay are the same objects, which are quick to compare
      */
-    static RouteAssignment of(ClaimTable claims, RegistryPolicy policy, boolean limitedWait) {
+    static RouteAssignment of(
+            ClaimTable claims, RegistryPolicy policy, boolean limitedWait, Map<Integer, List<RouteSpec>> before) {
         RouteAssignment assignment = new RouteAssignment(claims, policy, limitedWait);
+        claims.ports()
+                .keySet()
+                .forEach(port -> assignment.earlier.put(
+                        port.number(),
+                        new EarlierRoutes(port.number(), before.getOrDefault(port.number(), List.of()))));
         assignment.settlePorts();
         claims.hosts().forEach(assignment::assign);
         assignment.logins.hosts().stream()
@@ -125,6 +136,9 @@ final class RouteAssignment {
 
     /** What an application claims and does not get, one line for each reason. */
     List<String> losses(String application) {
+        if (!losses.containsKey(application)) {
+            return List.of();
+        }
         List<String> lines = new ArrayList<>();
         losses.getOrDefault(application, Map.of())
                 .forEach((obstacle, loss) -> lines.add("claims " + loss.first
@@ -164,12 +178,14 @@ final class RouteAssignment {
      */
     private void settlePorts() {
         Map<ListenPort, List<RouteClaim>> admitted = new HashMap<>();
-        claims.hosts()
-                .forEach((host, onHost) -> onHost.stream()
-                        .filter(claim -> claim.claimant().rank().limited()
-                                && refusal(host, claim).isEmpty())
-                        .forEach(claim -> admitted.computeIfAbsent(claim.listenPort(), port -> new ArrayList<>())
-                                .add(claim)));
+        if (claims.ports().values().stream().anyMatch(PortUsage::hasLimitedClaims)) {
+            claims.hosts()
+                    .forEach((host, onHost) -> onHost.stream()
+                            .filter(claim -> claim.claimant().rank().limited()
+                                    && refusal(host, claim).isEmpty())
+                            .forEach(claim -> admitted.computeIfAbsent(claim.listenPort(), port -> new ArrayList<>())
+                                    .add(claim)));
+        }
         claims.ports().forEach((port, usage) -> {
             List<RouteClaim> onPort = admitted.getOrDefault(port, List.of());
             int best =
@@ -189,6 +205,15 @@ final class RouteAssignment {
     }
 
     private void assign(String host, List<RouteClaim> onHost) {
+        RouteClaim first = onHost.get(0);
+        // Most hosts have one claim, and nothing is in its way.
+        if (onHost.size() == 1
+                && refusal(host, first).isEmpty()
+                && claims.port(first).forwards(first.kind(), host)) {
+            route(host, first);
+            blockWildcards(host, onHost);
+            return;
+        }
         List<RouteClaim> held = new ArrayList<>(onHost.size());
         Map<PortPath, String> holders = new HashMap<>();
         List<RouteClaim> admitted =
@@ -303,16 +328,18 @@ final class RouteAssignment {
     }
 
     private void route(String host, RouteClaim claim) {
-        String listener = Integer.toString(claim.port());
         String application = claim.claimant().application();
         switch (claim.kind()) {
             case HTTP -> {
-                add(claim.port(), new RouteSpec(listener, host, claim.paths(), application));
+                add(
+                        claim.port(),
+                        Objects.requireNonNull(earlier.get(claim.port())).route(host, claim.paths(), application));
                 if (claims.port(claim).decrypts()) {
                     certify(host, claim.claimant());
                 }
             }
-            case PASSTHROUGH -> passthroughs.add(new PassthroughSpec(listener, host, application));
+            case PASSTHROUGH ->
+                passthroughs.add(new PassthroughSpec(Integer.toString(claim.port()), host, application));
             case TCP, UDP -> {
                 // See PortUsage.wholeHolder.
             }

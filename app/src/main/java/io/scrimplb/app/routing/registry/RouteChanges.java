@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.config.AuthSpec;
 import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.app.config.Effects;
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.routing.registry.RouteLookup.Target;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
@@ -12,6 +13,7 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.RespondSpec;
+import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.util.Collections;
@@ -25,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -67,6 +70,34 @@ public final class RouteChanges {
 
     /** @param changed the applications that the change is about. What they lose needs no confirmation */
     static Effects of(ProxySpec old, ProxySpec next, Set<String> changed) {
+        if (!old.listeners().equals(next.listeners())
+                || !old.tls().passthroughs().equals(next.tls().passthroughs())) {
+            return ofAll(old, next, changed);
+        }
+        Set<String> hosts =
+                Difference.by(RouteSpec::host, old.routes(), next.routes()).keys(RouteSpec::host);
+        Set<String> names = Difference.by(UpstreamSpec::name, old.upstreams(), next.upstreams())
+                .keys(UpstreamSpec::name);
+        Predicate<RouteSpec> matters = route ->
+                hosts.contains(route.host()) || route.host().startsWith("*") || changed.contains(route.upstream());
+        return ofAll(part(old, matters, names), part(next, matters, names), changed);
+    }
+
+    /** A spec with some of its routes, and the upstreams that are named or needed. */
+    private static ProxySpec part(ProxySpec spec, Predicate<RouteSpec> matters, Set<String> named) {
+        List<RouteSpec> routes = spec.routes().stream().filter(matters).toList();
+        Set<String> names = new HashSet<>(named);
+        routes.forEach(route -> names.add(route.upstream()));
+        spec.tls().passthroughs().forEach(one -> names.add(one.upstream()));
+        List<UpstreamSpec> upstreams = spec.upstreams().stream()
+                .filter(one -> names.contains(one.name()))
+                .toList();
+        return new ProxySpec(
+                0, spec.listeners(), routes, upstreams, spec.tls(), spec.limits(), spec.timeouts(), List.of());
+    }
+
+    /** The same, but it also examines what has stayed. */
+    static Effects ofAll(ProxySpec old, ProxySpec next, Set<String> changed) {
         RouteChanges changes = new RouteChanges(old, next, changed);
         Stream.concat(changes.oldRoutes.ports().stream(), changes.newRoutes.ports().stream())
                 .distinct()

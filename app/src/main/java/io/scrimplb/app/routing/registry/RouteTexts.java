@@ -5,10 +5,13 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.RandomAccess;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The routes of an application as the status shows them, one text for each host and path. The texts are made on demand,
@@ -22,7 +25,7 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
     /** Number of texts up to and including each route. */
     private final int[] ends;
 
-    private RouteTexts(List<String> connections, List<RouteSpec> routes) {
+    RouteTexts(List<String> connections, List<RouteSpec> routes) {
         this.connections = List.copyOf(connections);
         this.routes = List.copyOf(routes);
         ends = new int[routes.size()];
@@ -33,8 +36,11 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
         }
     }
 
-    /** By application; applications without routes are missing. */
-    static Map<String, RouteTexts> of(RouteAssignment assignment, Map<ListenPort, PortUsage> ports) {
+    /** Gives each application its routes. */
+    static void assign(
+            RouteAssignment assignment,
+            Map<ListenPort, PortUsage> ports,
+            Collection<RegisteredApplication> applications) {
         Map<String, List<String>> connections = new HashMap<>();
         ports.forEach((port, usage) -> usage.wholeHolder()
                 .ifPresent(holder -> connections
@@ -45,18 +51,24 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
                     .computeIfAbsent(passed.upstream(), name -> new ArrayList<>())
                     .add(":" + passed.listener() + " " + passed.host() + " tls");
         }
-        Map<String, List<RouteSpec>> routes = new HashMap<>();
+        Map<String, List<RouteSpec>> routes = new HashMap<>(2 * applications.size());
         assignment
                 .routesByPort()
                 .values()
                 .forEach(ofPort ->
-                        ofPort.forEach(route -> routes.computeIfAbsent(route.upstream(), name -> new ArrayList<>())
+                        ofPort.forEach(route -> routes.computeIfAbsent(route.upstream(), name -> new ArrayList<>(1))
                                 .add(route)));
-        Map<String, RouteTexts> texts = new HashMap<>();
-        connections.forEach((name, ofName) ->
-                texts.put(name, new RouteTexts(ofName, routes.getOrDefault(name, List.of()))));
-        routes.forEach((name, ofName) -> texts.putIfAbsent(name, new RouteTexts(List.of(), ofName)));
-        return texts;
+        applications.forEach(one -> one.derived()
+                .routed(connections.getOrDefault(one.name(), List.of()), routes.getOrDefault(one.name(), List.of())));
+    }
+
+    boolean has(List<String> otherConnections, List<RouteSpec> otherRoutes) {
+        return otherRoutes.equals(routes) && otherConnections.equals(connections);
+    }
+
+    /** The hosts whose HTTP requests the application gets. */
+    Set<String> hosts() {
+        return routes.stream().map(RouteSpec::host).collect(Collectors.toSet());
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -21,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.SortedSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -49,7 +49,7 @@ final class RoutingTable {
     private long revision;
     private ProxySpec spec = ProxySpec.empty();
     private List<Problem> problems = List.of();
-    private Map<String, RouteTexts> routeTexts = Map.of();
+    private Map<Integer, List<RouteSpec>> routesByPort = Map.of();
     private Map<String, Claims> certificateHosts = Map.of();
 
     /**
@@ -69,6 +69,11 @@ final class RoutingTable {
         this.leased = leased;
         this.applications = applications;
         this.reachability = reachability;
+    }
+
+    /** Lets a copy share the routes of its original. */
+    void reuse(RoutingTable original) {
+        routesByPort = original.routesByPort;
     }
 
     /** The revision grows only if anything else in the spec changes. */
@@ -107,7 +112,7 @@ final class RoutingTable {
 
     /** The routes that an application has got. */
     List<String> routes(String application) {
-        return routeTexts.getOrDefault(application, RouteTexts.NONE);
+        return applications.routes(application);
     }
 
     /** Whether a listener at the port of an endpoint would get what is sent to that endpoint. */
@@ -126,17 +131,9 @@ final class RoutingTable {
     /** @param rememberFor how long applications without endpoints keep their routes */
     RegistryStatus status(Duration rememberFor) {
         List<LeaseStatus> leases = leased.stream()
-                .map(known -> LeaseStatus.of(known, applications, decisions, routeTexts, problemFinder.bySource()))
+                .map(known -> LeaseStatus.of(known, applications, decisions, problemFinder.bySource()))
                 .toList();
-        return RegistryStatus.of(
-                members,
-                applications.applications().values(),
-                decisions,
-                rollouts,
-                leases,
-                routeTexts,
-                problems,
-                rememberFor);
+        return RegistryStatus.of(members, applications, decisions, rollouts, leases, problems, rememberFor);
     }
 
     /** As {@link Registry#served}. */
@@ -172,18 +169,22 @@ final class RoutingTable {
                 .refusals()
                 .forEach((source, message) ->
                         findings.add(new ProblemFinder.Finding(new Subject("member", source), message, source)));
+        applications.leftovers().forEach(RegisteredApplication::forgetDerived);
         if (plansVersions) {
             planVersions(now);
         }
         followAwayBackends(findings, now);
-        RouteAssignment assignment = RouteAssignment.of(applications.claims(), policy, limitedWait);
+        // Once more, because other endpoints may count as reachable now.
+        applications.leftovers().forEach(RegisteredApplication::forgetDerived);
+        RouteAssignment assignment = RouteAssignment.of(applications.claims(), policy, limitedWait, routesByPort);
+        routesByPort = assignment.routesByPort();
         Map<ListenPort, PortUsage> ports = applications.claims().ports();
         decisions = OperatorDecisions.of(policy.shared(), members, now);
         ProxySpec next = new SpecDerivation(policy, decisions, addresses)
                 .derive(
                         assignment,
                         ports,
-                        applications.applications(),
+                        applications,
                         handles(known -> known.suspected),
                         handles(RegisteredMember::saidGoodbye),
                         material,
@@ -195,8 +196,8 @@ final class RoutingTable {
                 ProblemFinder.openPorts(spec, applications.applications(), handles(RegisteredMember::hasTunnel)));
         findCertificateHosts(assignment, findings, now);
         findUnusedSettings(policy.shared(), findings);
-        routeTexts = RouteTexts.of(assignment, ports);
-        problems = problemFinder.find(assignment, applications.applications().values(), findings, now);
+
+        problems = problemFinder.find(assignment, applications.applications(), findings, now);
     }
 
     private void planVersions(Instant now) {
@@ -247,7 +248,7 @@ final class RoutingTable {
     }
 
     private void findCertificateHosts(RouteAssignment assignment, List<ProblemFinder.Finding> findings, Instant now) {
-        SortedSet<String> decrypted = SpecDerivation.terminatedHosts(spec);
+        Set<String> decrypted = SpecDerivation.terminatedHosts(spec);
         assignment.withoutCertificate(certificateQuota, now).forEach((host, application) -> {
             if (decrypted.remove(host)) {
                 findings.add(new ProblemFinder.Finding(
@@ -266,9 +267,13 @@ final class RoutingTable {
 
     /** Settings for a plain name that only tenants use may be meant to protect one of them. */
     private void findUnusedSettings(SharedConfig shared, List<ProblemFinder.Finding> findings) {
+        if (shared.applications().isEmpty()) {
+            return;
+        }
         for (String name : applications.applications().keySet()) {
             String plain = UpstreamSpec.localName(name);
-            if (shared.applications().containsKey(plain)
+            if (!plain.equals(name)
+                    && shared.applications().containsKey(plain)
                     && shared.application(plain).owner().isEmpty()
                     && !shared.applications().containsKey(name)
                     && !applications.applications().containsKey(plain)) {

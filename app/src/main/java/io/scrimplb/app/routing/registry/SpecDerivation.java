@@ -47,9 +47,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.SortedSet;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -86,14 +84,14 @@ final class SpecDerivation {
     ProxySpec derive(
             RouteAssignment assignment,
             Map<ListenPort, PortUsage> ports,
-            Map<String, RegisteredApplication> applications,
+            ApplicationTable table,
             Set<String> suspected,
             Set<String> leaving,
             TlsMaterial material,
             List<ProblemFinder.Finding> findings) {
         SortedMap<ListenPort, ListenerSpec> listeners = new TreeMap<>();
         List<RouteSpec> routes = new ArrayList<>();
-        Map<String, Set<String>> used = new TreeMap<>();
+        Map<String, RegisteredApplication> applications = table.applications();
         ListenerTlsPolicy tls = policy.claims().tls();
         RegistryPolicy.Forwarding forwarding = policy.forwarding();
         int defaultPort = policy.claims().defaultListenPort();
@@ -108,30 +106,38 @@ final class SpecDerivation {
                     port.udp()
                             ? new UdpListenerSpec(port.toString(), at, holder)
                             : new TcpListenerSpec(port.toString(), at, holder));
-            used.computeIfAbsent(holder, name -> new HashSet<>());
         }));
         assignment.routesByPort().forEach((port, ofPort) -> {
             if (!tls.redirects(port)) {
                 routes.addAll(ofPort);
             }
-            ofPort.stream()
-                    .filter(route -> applications.containsKey(route.upstream()))
-                    .forEach(route -> used.computeIfAbsent(route.upstream(), name -> new HashSet<>())
-                            .add(route.host()));
+
             open(port, ports, listeners);
         });
         routes.addAll(new RedirectPortRoutes(policy, assignment, applications, findings).derive());
         for (PassthroughSpec passed : assignment.passthroughs()) {
-            used.computeIfAbsent(passed.upstream(), name -> new HashSet<>());
+
             open(Integer.parseInt(passed.listener()), ports, listeners);
         }
-        List<UpstreamSpec> upstreams = new ArrayList<>();
-        used.forEach((name, hosts) -> {
-            RegisteredApplication application = Objects.requireNonNull(applications.get(name));
-            upstreams.add(upstream(application, hosts, suspected, leaving, listeners, findings));
+        table.deriveIn(new Derived.Surroundings(
+                listeners, suspected, leaving, decisions.members(), decisions.maintenanceEnd()));
+        RouteTexts.assign(assignment, ports, applications.values());
+        List<UpstreamSpec> upstreams = new ArrayList<>(applications.size());
+        applications.values().forEach(application -> {
+            Derived derived = application.derived();
+            if (derived.upstream == null && !derived.routes.isEmpty()) {
+                List<ProblemFinder.Finding> found = new ArrayList<>();
+                UpstreamSpec spec = upstream(application, derived.routes.hosts(), suspected, leaving, listeners, found);
+                derived.upstream = new Derived.Upstream(spec, List.copyOf(found));
+            }
+            if (derived.upstream != null) {
+                upstreams.add(derived.upstream.spec());
+                derived.upstream.findings().forEach(findings::add);
+            }
         });
-        if (!forwarding.logins().isEmpty() || upstreams.stream().anyMatch(one -> AuthSpec.isAmong(one.filters()))) {
-            new AuthBinding(policy, applications, used, findings).bind(upstreams);
+        if (!forwarding.logins().isEmpty()
+                || upstreams.stream().anyMatch(one -> !one.filters().isEmpty() && AuthSpec.isAmong(one.filters()))) {
+            new AuthBinding(policy, applications, findings).bind(upstreams);
         }
         addConsole(upstreams, findings);
         if (tls.http3() && encryptedListeners(listeners.values()).isEmpty()) {
@@ -209,10 +215,10 @@ final class SpecDerivation {
     }
 
     /** Names that are decrypted here and may have a certificate. */
-    static SortedSet<String> terminatedHosts(ProxySpec spec) {
+    static Set<String> terminatedHosts(ProxySpec spec) {
         Set<String> encrypted = encryptedListeners(spec.listeners());
-        SortedSet<String> hosts = new TreeSet<>();
-        for (RouteSpec route : spec.routes()) {
+        Set<String> hosts = new HashSet<>();
+        for (RouteSpec route : encrypted.isEmpty() ? List.<RouteSpec>of() : spec.routes()) {
             boolean name = !route.host().equals("*")
                     && !route.host().startsWith("[")
                     && !route.upstream().equals(RouteSpec.NOBODY);

@@ -24,7 +24,6 @@ import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.routing.registry.StaticApplication;
 import io.scrimplb.app.store.Configuration;
 import io.scrimplb.app.store.ConfigurationRules;
-import io.scrimplb.app.store.Document;
 import io.scrimplb.app.store.DocumentKey;
 import io.scrimplb.app.store.StoreException;
 import io.scrimplb.membership.Role;
@@ -32,14 +31,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -67,10 +65,11 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private final ConfigurationWatch watch;
     private volatile LoadedConfig loaded;
-    private volatile Documents documents = new Documents(SharedConfigReader.Result.EMPTY, List.of());
+    private volatile Documents documents =
+            new Documents(Configuration.EMPTY, SharedConfigReader.Result.EMPTY, List.of());
 
     /** @param problems what {@code read} leaves out */
-    private record Documents(SharedConfigReader.Result read, List<Problem> problems) {
+    private record Documents(Configuration source, SharedConfigReader.Result read, List<Problem> problems) {
         SharedConfig config() {
             return read.config();
         }
@@ -165,25 +164,38 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         Map<String, LocalTarget> targets = new HashMap<>();
         all.forEach(one -> one.local().ifPresent(target -> targets.put(one.name(), target)));
         Map<String, Integer> ports = local.serve(targets);
-        return all.stream()
-                .map(one -> Optional.ofNullable(ports.get(one.name()))
-                        .map(port -> one.at(new HostPort("127.0.0.1", port)))
-                        .orElse(one))
-                .toList();
+        return ports.isEmpty()
+                ? all
+                : all.stream()
+                        .map(one -> Optional.ofNullable(ports.get(one.name()))
+                                .map(port -> one.at(new HostPort("127.0.0.1", port)))
+                                .orElse(one))
+                        .toList();
     }
 
     /** Those of the file, except where there is a document with the same name. */
     private List<StaticBackendConfig> staticBackendConfigs(SharedConfig shared) {
-        Map<String, StaticBackendConfig> byName = new TreeMap<>();
-        loaded.config().loadBalancer().staticBackends().forEach(backend -> byName.put(backend.name(), backend));
-        shared.staticBackends()
-                .forEach(backend -> byName.merge(backend.name(), backend, StaticBackendConfig::replacedBy));
-        return List.copyOf(byName.values());
+        List<StaticBackendConfig> fromFile = loaded.config().loadBalancer().staticBackends();
+        if (fromFile.isEmpty()) {
+            return shared.staticBackends();
+        }
+        List<StaticBackendConfig> all = new ArrayList<>(shared.staticBackends());
+        for (StaticBackendConfig backend : fromFile) {
+            int at = StaticBackendConfig.find(shared.staticBackends(), backend.name());
+            if (at < 0) {
+                all.add(backend);
+            } else {
+                all.set(at, backend.replacedBy(shared.staticBackends().get(at)));
+            }
+        }
+        all.sort(Comparator.comparing(StaticBackendConfig::name));
+        return all;
     }
 
     /** Whether there are applications that no member announces. */
     boolean hasStaticBackends() {
-        return !staticBackendConfigs(shared()).isEmpty();
+        return !shared().staticBackends().isEmpty()
+                || !loaded.config().loadBalancer().staticBackends().isEmpty();
     }
 
     /** Whether a static backend has no {@code listen-port}. */
@@ -202,7 +214,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             problems.add(new Problem("shared configuration", problem + "; that part has no effect", Instant.now()));
         }
         SharedConfig before = documents.config();
-        documents = new Documents(read, problems);
+        documents = new Documents(next, read, problems);
         updatePolicy();
         if (!before.staticBackends().equals(read.config().staticBackends())) {
             staticBackends.useSoon(this::servedBackends);
@@ -212,17 +224,17 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         }
     }
 
-    private static Map<String, Map<String, String>> contents(
-            Configuration from, BiPredicate<DocumentKey, Document> wanted) {
-        Map<String, Map<String, String>> contents = new TreeMap<>();
-        from.documents().forEach((key, document) -> {
-            if (wanted.test(key, document)) {
-                document.content()
-                        .ifPresent(text -> contents.computeIfAbsent(key.kind(), kind -> new TreeMap<>())
-                                .put(key.name(), text));
+    /** Reads the documents that differ between two configurations, on top of an earlier result. */
+    private static SharedConfigReader.Result read(
+            SharedConfigReader.Result earlier, Configuration before, Configuration after) {
+        SharedConfigReader reader = new SharedConfigReader(earlier);
+        for (DocumentKey key :
+                after.since(before).keys(document -> document.current().key())) {
+            if (!after.content(key).equals(before.content(key))) {
+                reader.put(key.kind(), key.name(), after.content(key));
             }
-        });
-        return contents;
+        }
+        return reader.result();
     }
 
     /** Parts of the documents in force that have no effect. */
@@ -252,8 +264,7 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
 
     private static List<String> problemsOfChanged(
             Configuration current, Configuration candidate, RegistryStatus known) {
-        SharedConfigReader.Result changed = SharedConfigReader.read(
-                contents(candidate, (key, document) -> !document.content().equals(current.content(key))));
+        SharedConfigReader.Result changed = read(SharedConfigReader.Result.EMPTY, current, candidate);
         return Stream.concat(
                         changed.problems().stream().map(ConfigProblem::toString),
                         ChangeEffects.misfits(changed.config(), known).stream())
@@ -273,7 +284,8 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     private SharedConfigReader.Result read(Configuration all) {
-        return SharedConfigReader.read(contents(all, (key, document) -> true), documents.read());
+        Documents known = documents;
+        return read(known.read(), known.source(), all);
     }
 
     /**

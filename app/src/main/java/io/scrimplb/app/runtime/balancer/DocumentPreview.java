@@ -4,6 +4,7 @@ import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.config.LoadBalancerConfig;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.StaticBackendConfig;
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.control.ChangeEffects;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -58,13 +59,10 @@ record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
         // The registry may not have the last change yet.
         before.applyTo(trial);
         Set<String> problems = problems(trial).collect(Collectors.toSet());
-        Set<String> changed = new HashSet<>();
-        Set<StaticBackendConfig> kept = new HashSet<>(before.policy().shared().staticBackends());
-        kept.retainAll(Set.copyOf(after.policy().shared().staticBackends()));
-        Stream.of(before, after)
-                .flatMap(side -> side.policy().shared().staticBackends().stream())
-                .filter(backend -> !kept.contains(backend))
-                .forEach(backend -> changed.add(backend.name()));
+        Set<String> changed = after.policy()
+                .shared()
+                .staticBackendsSince(before.policy().shared())
+                .keys(StaticBackendConfig::name);
         Effects routes = trial.effectsOf(changed, after::applyTo);
         List<String> added =
                 problems(trial).filter(line -> !problems.contains(line)).toList();
@@ -95,10 +93,10 @@ record DocumentPreview(LoadBalancerConfig file, ControlLoop control) {
 
     /** A new static backend with the name of a live application takes its place, or a share of its requests. */
     private Effects namesakes(SharedConfig old, SharedConfig next, RegistryStatus known) {
-        Set<String> added = next.staticBackends().stream()
-                .map(StaticBackendConfig::name)
-                .collect(Collectors.toCollection(HashSet::new));
-        old.staticBackends().forEach(backend -> added.remove(backend.name()));
+        Difference<StaticBackendConfig> changed = next.staticBackendsSince(old);
+        Set<String> added =
+                changed.added().stream().map(StaticBackendConfig::name).collect(Collectors.toCollection(HashSet::new));
+        changed.removed().forEach(backend -> added.remove(backend.name()));
         List<String> lines = Stream.concat(
                         file.staticBackends().stream()
                                 .filter(backend -> added.contains(backend.name()))

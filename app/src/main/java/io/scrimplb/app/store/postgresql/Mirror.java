@@ -6,7 +6,7 @@ import io.scrimplb.app.store.DocumentKey;
 import io.scrimplb.app.store.Revision;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -22,7 +22,7 @@ final class Mirror {
     /** Like {@link #MAX_ENTRIES}, for the content of all documents. */
     static final long MAX_CHARS = 16_000_000;
 
-    static final Mirror EMPTY = new Mirror(Position.START, new TreeMap<>());
+    static final Mirror EMPTY = new Mirror(Position.START, new Builder());
 
     /**
      * A place in the change log.
@@ -45,30 +45,28 @@ final class Mirror {
             return refusal.isEmpty() && inForce.flatMap(Revision::content).isEmpty();
         }
 
+        private long digest() {
+            return deleted()
+                    ? 0
+                    : serial * inForce.map(Revision::id).orElse("-").hashCode();
+        }
+
         private int chars() {
             return inForce.flatMap(Revision::content).map(String::length).orElse(0);
         }
     }
 
     private final Position position;
+    private final Builder built;
     private final SortedMap<DocumentKey, Entry> entries;
     private final Configuration configuration;
-    private final long digest;
 
-    private Mirror(Position position, SortedMap<DocumentKey, Entry> entries) {
+    private Mirror(Position position, Builder built) {
         this.position = position;
-        this.entries = entries;
-        SortedMap<DocumentKey, Document> documents = new TreeMap<>();
-        long sum = 0;
-        for (Entry entry : entries.values()) {
-            entry.inForce().ifPresent(revision -> documents.put(entry.key(), new Document(revision, List.of())));
-            if (!entry.deleted()) {
-                sum += entry.serial()
-                        * entry.inForce().map(Revision::id).orElse("-").hashCode();
-            }
-        }
-        this.configuration = new Configuration(documents);
-        this.digest = sum;
+        this.built = built;
+        this.entries = built.entries;
+        this.configuration = new Configuration(built.documents);
+        built.documents.clear();
     }
 
     Position position() {
@@ -85,7 +83,7 @@ final class Mirror {
 
     /** Equal if two mirrors have the same documents. Finds accidents, not attacks. */
     long digest() {
-        return digest;
+        return built.digest;
     }
 
     Collection<Entry> entries() {
@@ -103,54 +101,65 @@ final class Mirror {
 
     /** Why changes have no effect, one line for each document. */
     List<String> refusals() {
-        return entries.values().stream()
-                .flatMap(entry -> entry.refusal().stream())
-                .toList();
+        return List.copyOf(built.refusals.values());
     }
 
     /** Starts a later mirror. */
     Builder next() {
-        return new Builder(entries);
+        Builder next = new Builder();
+        next.entries.putAll(entries);
+        next.documents.putAll(configuration.documents());
+        next.refusals.putAll(built.refusals);
+        next.deleted.putAll(built.deleted);
+        next.chars = built.chars;
+        next.digest = built.digest;
+        return next;
     }
 
     /** Collects newer entries. Not thread-safe, and for one {@link #build}. */
     static final class Builder {
-        private final SortedMap<DocumentKey, Entry> entries;
+        private final SortedMap<DocumentKey, Entry> entries = new TreeMap<>();
+        private final SortedMap<DocumentKey, Document> documents = new TreeMap<>();
+        private final SortedMap<DocumentKey, String> refusals = new TreeMap<>();
         private final SortedMap<Long, DocumentKey> deleted = new TreeMap<>();
         private long chars;
+        private long digest;
 
-        private Builder(SortedMap<DocumentKey, Entry> base) {
-            entries = new TreeMap<>(base);
-            for (Map.Entry<DocumentKey, Entry> known : base.entrySet()) {
-                count(known.getValue());
-            }
-        }
+        private Builder() {}
 
         /** @throws IllegalArgumentException if there are too many documents */
         void put(Entry entry) {
-            Entry replaced = entries.put(entry.key(), entry);
-            if (replaced != null) {
-                chars -= replaced.chars();
-                deleted.remove(replaced.serial());
+            DocumentKey key = entry.key();
+            remove(key);
+            entries.put(key, entry);
+            entry.inForce().ifPresent(revision -> documents.put(key, new Document(revision, List.of())));
+            entry.refusal().ifPresent(refusal -> refusals.put(key, refusal));
+            chars += entry.chars();
+            digest += entry.digest();
+            if (entry.deleted()) {
+                deleted.put(entry.serial(), key);
             }
-            count(entry);
             if (deleted.size() > MAX_DELETED) {
-                entries.remove(deleted.remove(deleted.firstKey()));
+                remove(Objects.requireNonNull(deleted.remove(deleted.firstKey())));
             }
             if (entries.size() > MAX_ENTRIES + MAX_DELETED || chars > MAX_CHARS) {
                 throw new IllegalArgumentException("it has more documents than a load balancer takes; delete some");
             }
         }
 
-        private void count(Entry entry) {
-            chars += entry.chars();
-            if (entry.deleted()) {
-                deleted.put(entry.serial(), entry.key());
+        private void remove(DocumentKey key) {
+            Entry gone = entries.remove(key);
+            if (gone != null) {
+                documents.remove(key);
+                refusals.remove(key);
+                deleted.remove(gone.serial());
+                chars -= gone.chars();
+                digest -= gone.digest();
             }
         }
 
         Mirror build(Position position) {
-            return new Mirror(position, entries);
+            return new Mirror(position, this);
         }
 
         /** Empty unless the mirror has the expected digest. */
