@@ -25,7 +25,7 @@ from process import Process, enter_own_network
 SIZES = (100, 10_000)
 _MEMORY = "512m"  # the same for all sizes, so that the JVMs have the same options
 _AFTER_SECONDS = 1.2  # files are saved within a second of a change
-_IDLE_SECONDS = 10
+_IDLE_ROUNDS = 7
 _PATIENCE_SECONDS = 120
 _HTTP, _ADMIN, _CLUSTER, _ORIGIN = 80, 9494, 7800, 8081
 
@@ -178,7 +178,9 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: 
 
         for change in WAYS.values():
             each(change, _AFTER_SECONDS)  # loads the classes
-        idle = [cpu / seconds for cpu, seconds in each(lambda fleet: lambda: True, _IDLE_SECONDS)]
+        # Some periodic work is seldom. The median leaves it out here as it does for the changes.
+        quiet = list(zip(*(each(lambda fleet: lambda: True, _AFTER_SECONDS) for _ in range(_IDLE_ROUNDS))))
+        idle = [statistics.median(cpu / seconds for cpu, seconds in seen) for seen in quiet]
         costs: dict[str, dict[tuple[str, int], list[float]]] = {way: {key: [] for key in fleets} for way in WAYS}
         for way, change in WAYS.items():
             say(f"growth: {way} …")
@@ -196,7 +198,8 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: 
         cells = [f"{median[key]:.0f} ({min(values):.0f} to {max(values):.0f})" for key, values in seen.items()]
         growth = " → ".join(f"{median[name, SIZES[-1]] / median[name, SIZES[0]]:.1f}" for name in jars)
         lines.append(f"| {way} | {' | '.join(cells)} | {growth} | 2 |")
-    lines.append("| idle, ms a second | " + " | ".join(f"{1000 * rate:.0f}" for rate in idle) + " | | |")
+    means = [statistics.mean(1000 * cpu / seconds for cpu, seconds in seen) for seen in quiet]
+    lines.append("| idle, mean in ms a second | " + " | ".join(f"{mean:.0f}" for mean in means) + " | | |")
     return "\n".join(lines)
 
 

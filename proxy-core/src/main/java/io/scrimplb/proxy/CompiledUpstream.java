@@ -171,6 +171,14 @@ record CompiledUpstream(
                 wanted, upstream, filters, Map.copyOf(checks), cursor, since, List.copyOf(problems));
     }
 
+    /** The same for an equal spec. The next spec most likely has that very object, which is quick to compare. */
+    @SuppressWarnings("ReferenceEquality")
+    CompiledUpstream of(UpstreamSpec equal) {
+        return equal == wanted
+                ? this
+                : new CompiledUpstream(equal, upstream, filters, checks, cursor, sinceNanos, problems);
+    }
+
     /**
      * How endpoints that join now begin; null for at once. While the upstream is young, all its endpoints are new, or the proxy has just
      * started and does not know how long they have been there.

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.filter.RateLimit;
 import io.scrimplb.proxy.spec.EndpointProtocol;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
@@ -29,6 +30,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,8 +41,7 @@ final class CompiledUpstreams {
     private final CompiledUpstream.Shared shared;
     private final Map<String, CompiledUpstream> compiled;
     private final Map<String, Upstream> byName;
-    /** Made when it is needed for the first time. */
-    private volatile @Nullable Map<String, List<Endpoint>> byMember;
+    private final Map<String, List<Endpoint>> byMember;
 
     /** The TLS contexts in use, by trusted authorities. */
     private final Map<EndpointTlsSpec, EndpointTlsContexts> contexts;
@@ -56,7 +57,8 @@ final class CompiledUpstreams {
             Map<EndpointTlsSpec, EndpointTlsContexts> contexts,
             List<SpecProblem> problems,
             Set<String> changed,
-            List<Endpoint> removed) {
+            List<Endpoint> removed,
+            @Nullable CompiledUpstreams before) {
         this.shared = shared;
         this.compiled = compiled;
         this.byName = Collections.unmodifiableMap(byName);
@@ -64,11 +66,12 @@ final class CompiledUpstreams {
         this.problems = problems;
         this.changed = changed;
         this.removed = removed;
+        this.byMember = before == null ? Map.of() : before.byMemberAfter(changed, byName);
     }
 
     static CompiledUpstreams none(int loops, TlsContextFactory tlsContexts, EndpointTokens tokens) {
         CompiledUpstream.Shared shared = new CompiledUpstream.Shared(loops, tlsContexts, tokens, new ClientRates());
-        return new CompiledUpstreams(shared, Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of());
+        return new CompiledUpstreams(shared, Map.of(), Map.of(), Map.of(), List.of(), Set.of(), List.of(), null);
     }
 
     CompiledUpstreams next(List<UpstreamSpec> wanted) {
@@ -87,8 +90,8 @@ final class CompiledUpstreams {
             }
             CompiledUpstream before = compiled.get(name);
             CompiledUpstream now;
-            if (before != null && before.wanted().equals(spec)) {
-                now = before;
+            if (before != null && Objects.equals(before.wanted(), spec)) {
+                now = before.of(spec);
             } else {
                 now = CompiledUpstream.compile(spec, before, shared, known);
                 different.add(name);
@@ -111,7 +114,7 @@ final class CompiledUpstreams {
                 }
             });
         }
-        return new CompiledUpstreams(shared, next, nextByName, used, found, different, gone);
+        return new CompiledUpstreams(shared, next, nextByName, used, found, different, gone, this);
     }
 
     private static void collectRemoved(
@@ -186,17 +189,36 @@ final class CompiledUpstreams {
         return targets;
     }
 
-    /** All endpoints, by the member that offers them. */
+    /** The endpoints that members offer, by member. Static ones belong to no member. */
     Map<String, List<Endpoint>> byMember() {
-        Map<String, List<Endpoint>> known = byMember;
-        if (known == null) {
-            // Two threads may do this at the same time, with the same result.
-            known = byName.values().stream()
-                    .flatMap(upstream -> upstream.endpoints().stream())
-                    .collect(Collectors.groupingBy(endpoint -> endpoint.key().member()));
-            byMember = known;
+        return byMember;
+    }
+
+    private Map<String, List<Endpoint>> byMemberAfter(Set<String> different, Map<String, Upstream> next) {
+        Map<String, List<Endpoint>> added = byMember(different, next);
+        Map<String, List<Endpoint>> all = new HashMap<>(byMember);
+        for (String member : byMember(different, byName).keySet()) {
+            all.computeIfPresent(
+                    member,
+                    (same, endpoints) -> endpoints.stream()
+                            .filter(endpoint ->
+                                    !different.contains(endpoint.key().upstream()))
+                            .toList());
         }
-        return known;
+        added.forEach((member, endpoints) -> all.merge(
+                member,
+                endpoints,
+                (old, more) -> Stream.concat(old.stream(), more.stream()).toList()));
+        all.values().removeIf(List::isEmpty);
+        return all;
+    }
+
+    private static Map<String, List<Endpoint>> byMember(Set<String> names, Map<String, Upstream> upstreams) {
+        return names.stream()
+                .flatMap(name -> Stream.ofNullable(upstreams.get(name)))
+                .flatMap(upstream -> upstream.endpoints().stream())
+                .filter(endpoint -> !endpoint.key().member().equals(EndpointSpec.STATIC_MEMBER))
+                .collect(Collectors.groupingBy(endpoint -> endpoint.key().member()));
     }
 
     Collection<Upstream> all() {

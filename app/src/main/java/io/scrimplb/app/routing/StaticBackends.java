@@ -2,6 +2,7 @@ package io.scrimplb.app.routing;
 
 import io.scrimplb.app.config.StaticBackendConfig;
 import io.scrimplb.app.config.schema.HostPort;
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.process.Worker;
@@ -12,20 +13,22 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.IdentityHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,8 +64,8 @@ public final class StaticBackends implements AutoCloseable {
     private List<StaticBackendConfig> configured = List.of();
     private Map<String, List<InetAddress>> known = Map.of();
 
-    /** The applications of {@link #configured} that have no host name, so that a change need not make all of them again. */
-    private final Map<StaticBackendConfig, StaticApplication> literal = new IdentityHashMap<>();
+    /** One for each of {@link #configured}. */
+    private List<StaticApplication> made = List.of();
 
     private Set<String> names = Set.of();
 
@@ -100,26 +103,14 @@ public final class StaticBackends implements AutoCloseable {
     /** Asks under the lock, so that of two changes at the same time none is lost. */
     private synchronized void configure(Supplier<List<StaticBackendConfig>> latest) {
 
-        configured = List.copyOf(latest.get());
-        Set<String> found = new LinkedHashSet<>();
-        for (StaticBackendConfig backend : configured) {
-            if (!literal.containsKey(backend)) {
-                List<String> hosts = backend.addresses().stream()
-                        .map(HostPort::host)
-                        .filter(host -> IpLiteral.parse(host).isEmpty())
-                        .toList();
-                found.addAll(hosts);
-                if (hosts.isEmpty()) {
-                    literal.put(backend, application(backend));
-                }
-            }
+        List<StaticBackendConfig> next = List.copyOf(latest.get());
+        Difference<StaticBackendConfig> changed = Difference.by(StaticBackendConfig::name, configured, next);
+        if (!hostNames(changed.removed()).isEmpty()
+                || !hostNames(changed.added()).isEmpty()) {
+            names = hostNames(next);
         }
-        if (literal.size() > configured.size() + configured.size() / 4) {
-            Set<StaticBackendConfig> present = Collections.newSetFromMap(new IdentityHashMap<>());
-            present.addAll(configured);
-            literal.keySet().retainAll(present);
-        }
-        names = found;
+        made = applications(next, this::application);
+        configured = next;
         if (!repeating && !names().isEmpty()) {
             repeating = true;
             worker.every(Duration.ofSeconds(INTERVAL_SECONDS), this::lookUp);
@@ -127,9 +118,8 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     private synchronized List<StaticApplication> passOn() {
-        List<StaticApplication> applications = applications();
-        changed.accept(applications);
-        return applications;
+        changed.accept(made);
+        return made;
     }
 
     private void awaitLookup() {
@@ -163,7 +153,8 @@ public final class StaticBackends implements AutoCloseable {
         next.keySet().retainAll(names());
         if (!next.equals(known)) {
             known = next;
-            changed.accept(applications());
+            made = configured.stream().map(this::application).toList();
+            changed.accept(made);
         }
     }
 
@@ -207,32 +198,45 @@ public final class StaticBackends implements AutoCloseable {
         return names;
     }
 
-    private synchronized List<StaticApplication> applications() {
-        return applications(configured);
+    private static Set<String> hostNames(List<StaticBackendConfig> backends) {
+        return backends.stream()
+                .flatMap(backend -> backend.addresses().stream())
+                .map(HostPort::host)
+                .filter(host -> IpLiteral.parse(host).isEmpty())
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     /** The applications that other configurations would give. Changes nothing, and asks no name server: a new name gets an address for examples. */
     public synchronized List<StaticApplication> preview(List<StaticBackendConfig> backends) {
-        return applications(backends.stream()
-                .map(one -> one.local().isPresent()
-                                || (!literal.containsKey(one)
-                                        && one.addresses().stream()
-                                                .anyMatch(address ->
-                                                        resolved(address).get(0).isUnresolved()))
-                        ? one.at(EXAMPLE)
-                        : one)
-                .toList());
+        return applications(backends, one -> {
+            StaticApplication real = application(one);
+            return one.local().isPresent() || isUnresolved(real) ? application(one.at(EXAMPLE)) : real;
+        });
     }
 
-    private List<StaticApplication> applications(List<StaticBackendConfig> backends) {
-        return List.copyOf(backends.stream().map(this::application).toList());
+    private static boolean isUnresolved(StaticApplication application) {
+        return application.addresses().stream().anyMatch(InetSocketAddress::isUnresolved);
+    }
+
+    /** Makes only those applications that are not there yet. That is quick if the backends are sorted by name. */
+    private List<StaticApplication> applications(
+            List<StaticBackendConfig> backends, Function<StaticBackendConfig, StaticApplication> maker) {
+        List<StaticApplication> applications = new ArrayList<>(backends.size());
+        int at = 0;
+        for (StaticBackendConfig backend : backends) {
+            while (at < made.size()
+                    && !Objects.equals(configured.get(at), backend)
+                    && configured.get(at).name().compareTo(backend.name()) <= 0) {
+                at++;
+            }
+            StaticApplication same =
+                    at < made.size() && Objects.equals(configured.get(at), backend) ? made.get(at++) : null;
+            applications.add(same != null && (names.isEmpty() || !isUnresolved(same)) ? same : maker.apply(backend));
+        }
+        return List.copyOf(applications);
     }
 
     private StaticApplication application(StaticBackendConfig backend) {
-        StaticApplication made = literal.get(backend);
-        if (made != null) {
-            return made;
-        }
         // A set, because two names may have the same address.
         Set<InetSocketAddress> addresses = new LinkedHashSet<>();
         for (HostPort address : backend.addresses()) {

@@ -46,6 +46,7 @@ final class ApplicationTable {
     /** Those with retained offers or remembered requests. Time and reachability matter only for these few. */
     private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
 
+    private final Set<String> qualified = new TreeSet<>();
     private final Consumer<RegisteredApplication> tracker = this::track;
     private Derived.@Nullable Surroundings surroundings;
 
@@ -78,6 +79,7 @@ final class ApplicationTable {
                 .keySet()
                 .forEach(name -> leftovers.put(name, Objects.requireNonNull(applications.get(name))));
         surroundings = original.surroundings;
+        qualified.addAll(original.qualified);
         refusals.putAll(original.refusals);
         namesBySource.putAll(original.namesBySource);
     }
@@ -116,10 +118,15 @@ final class ApplicationTable {
         names.stream().map(applications::get).filter(Objects::nonNull).forEach(RegisteredApplication::forgetDerived);
     }
 
+    /** The names of tenants' applications, in order. */
+    Set<String> qualifiedNames() {
+        return Collections.unmodifiableSet(qualified);
+    }
+
     /** The routes that an application has got. */
     List<String> routes(String name) {
         RegisteredApplication application = applications.get(name);
-        return application == null ? List.of() : application.derived().routes;
+        return application == null ? List.of() : application.routes();
     }
 
     ClaimTable claims() {
@@ -411,6 +418,9 @@ final class ApplicationTable {
         }
         RegisteredApplication application = new RegisteredApplication(name, claims, reachability, tracker);
         applications.put(name, application);
+        if (ApplicationNames.isQualified(name)) {
+            qualified.add(name);
+        }
         return application;
     }
 
@@ -426,9 +436,9 @@ final class ApplicationTable {
     }
 
     private void removeIfGone(RegisteredApplication application) {
-        if (application.isGone()) {
-            applications.remove(application.name(), application);
-            leftovers.remove(application.name(), application);
+        if (application.isGone() && applications.remove(application.name(), application)) {
+            leftovers.remove(application.name());
+            qualified.remove(application.name());
         }
     }
 

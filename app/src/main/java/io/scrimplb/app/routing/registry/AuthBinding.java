@@ -289,7 +289,7 @@ final class AuthBinding {
     }
 
     private Set<String> hosts(String name) {
-        return application(name).derived().routes.hosts();
+        return application(name).routes().hosts();
     }
 
     private RegisteredApplication application(String name) {

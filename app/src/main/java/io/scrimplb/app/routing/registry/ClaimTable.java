@@ -40,6 +40,7 @@ final class ClaimTable {
     /** Replaces the policy after a reload. */
     void policy(ClaimPolicy next) {
         policy = next;
+        sequence++;
         ports.values().forEach(claims -> claims.policy(next));
         hosts.forEach((host, claims) -> claims.forEach(claim -> port(claim).settle(host, claims)));
         ports.values().forEach(PortUsage::settle);
@@ -49,6 +50,11 @@ final class ClaimTable {
     void otherSettings(ClaimPolicy next) {
         policy = next;
         ports.values().forEach(usage -> usage.policy(next));
+    }
+
+    /** Grows with each change that can matter for a {@link RouteAssignment}. */
+    long revision() {
+        return sequence;
     }
 
     ClaimPolicy policy() {

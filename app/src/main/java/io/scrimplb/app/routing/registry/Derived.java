@@ -3,7 +3,6 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.app.routing.rollout.OfferedVersion;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.ListenerSpec;
-import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Instant;
 import java.util.List;
@@ -29,7 +28,8 @@ final class Derived {
     /** @param findings about what the spec leaves out */
     record Upstream(UpstreamSpec spec, List<ProblemFinder.Finding> findings) {}
 
-    RouteTexts routes = RouteTexts.NONE;
+    /** Whether its versions were planned. That need not be repeated if it has none. */
+    boolean planned;
 
     @Nullable
     List<OfferedVersion> versions;
@@ -49,18 +49,9 @@ final class Derived {
     /** 0 until somebody needs it. */
     long bytes;
 
-    /** Takes the routes that the application has got. */
-    void routed(List<String> connections, List<RouteSpec> requests) {
-        if (!routes.has(connections, requests)) {
-            routes = new RouteTexts(connections, requests);
-            upstream = null;
-            status = null;
-        }
-    }
-
     Derived copy() {
         Derived copy = new Derived();
-        copy.routes = routes;
+
         copy.upstream = upstream;
         copy.findings = findings;
         return copy;

@@ -59,6 +59,9 @@ final class RegisteredApplication {
     private final Consumer<RegisteredApplication> changed;
     private Derived derived = new Derived();
 
+    /** The routes that it has got; null until the next spec. */
+    private @Nullable RouteTexts routes;
+
     /** @param changed gets this application after each change */
     RegisteredApplication(
             String name, ClaimTable claims, ReachabilityChecks reachability, Consumer<RegisteredApplication> changed) {
@@ -73,6 +76,7 @@ final class RegisteredApplication {
             ClaimTable otherClaims, ReachabilityChecks reachability, Consumer<RegisteredApplication> listener) {
         RegisteredApplication copy = new RegisteredApplication(name, otherClaims, reachability, listener);
         copy.derived = derived.copy();
+        copy.routes = routes;
         copy.offers.putAll(offers);
         copy.retained.copyFrom(retained);
         copy.requests = requests;
@@ -87,6 +91,19 @@ final class RegisteredApplication {
 
     String name() {
         return name;
+    }
+
+    boolean isNew() {
+        return routes == null;
+    }
+
+    RouteTexts routes() {
+        return routes == null ? RouteTexts.NONE : routes;
+    }
+
+    void routes(@Nullable RouteTexts got) {
+        routes = got;
+        forgetDerived();
     }
 
     Derived derived() {
@@ -387,6 +404,7 @@ final class RegisteredApplication {
                 settle(now);
             }
         }
+        derived.planned = true;
     }
 
     private List<OfferedVersion> offeredVersions() {

@@ -608,6 +608,13 @@ public final class Registry {
         return viewed && members.present().stream().allMatch(RegisteredMember::isSettled);
     }
 
+    /** Makes the next spec derive everything again. For tests: the result must be the same. */
+    void forgetDerived() {
+        applications.applications().values().forEach(application -> application.routes(null));
+        table.forgetRoutes();
+        stale = true;
+    }
+
     private void refresh() {
         if (stale) {
             table.update(policy, material, limitedMembersWait(), clock.instant());

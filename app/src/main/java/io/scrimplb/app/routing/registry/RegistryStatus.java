@@ -84,7 +84,7 @@ public record RegistryStatus(
             RolloutStatus rollout = rollouts.status(name);
             ApplicationStatus status = derived.status;
             if (status == null || !Objects.equals(rollout, status.rollout())) {
-                status = of(application, decisions, rollout, derived.routes, suspected, origins, rememberFor);
+                status = of(application, decisions, rollout, application.routes(), suspected, origins, rememberFor);
                 derived.status = status;
                 derived.ownSettings = application
                         .decisiveOffer()

@@ -20,6 +20,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
+import java.util.stream.Collectors;
 
 /**
  * Decides which application gets which host and path. Of several claims for the same route, the one with the highest
@@ -107,6 +108,7 @@ final class RouteAssignment {
         assignment.console.ifPresent(host -> assignment.routeConsole(host, policy.claims()));
         assignment.passthroughs.sort(Comparator.comparingInt((PassthroughSpec one) -> Integer.parseInt(one.listener()))
                 .thenComparing(PassthroughSpec::host));
+        assignment.earlier.clear();
         return assignment;
     }
 
@@ -127,6 +129,16 @@ final class RouteAssignment {
     /** By port, in the order of hosts and paths. */
     SortedMap<Integer, List<RouteSpec>> routesByPort() {
         return routesByPort;
+    }
+
+    /** The routes of some applications, by application. */
+    Map<String, List<RouteSpec>> routesOf(Set<String> applications) {
+        return applications.isEmpty()
+                ? Map.of()
+                : routesByPort.values().stream()
+                        .flatMap(List::stream)
+                        .filter(route -> applications.contains(route.upstream()))
+                        .collect(Collectors.groupingBy(RouteSpec::upstream));
     }
 
     /** In the order of ports and hosts. */

@@ -5,7 +5,6 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,11 +35,8 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
         }
     }
 
-    /** Gives each application its routes. */
-    static void assign(
-            RouteAssignment assignment,
-            Map<ListenPort, PortUsage> ports,
-            Collection<RegisteredApplication> applications) {
+    /** The texts of the ports and hosts whose connections an application gets, by application. */
+    static Map<String, List<String>> connections(RouteAssignment assignment, Map<ListenPort, PortUsage> ports) {
         Map<String, List<String>> connections = new HashMap<>();
         ports.forEach((port, usage) -> usage.wholeHolder()
                 .ifPresent(holder -> connections
@@ -51,19 +47,7 @@ final class RouteTexts extends AbstractList<String> implements RandomAccess {
                     .computeIfAbsent(passed.upstream(), name -> new ArrayList<>())
                     .add(":" + passed.listener() + " " + passed.host() + " tls");
         }
-        Map<String, List<RouteSpec>> routes = new HashMap<>(2 * applications.size());
-        assignment
-                .routesByPort()
-                .values()
-                .forEach(ofPort ->
-                        ofPort.forEach(route -> routes.computeIfAbsent(route.upstream(), name -> new ArrayList<>(1))
-                                .add(route)));
-        applications.forEach(one -> one.derived()
-                .routed(connections.getOrDefault(one.name(), List.of()), routes.getOrDefault(one.name(), List.of())));
-    }
-
-    boolean has(List<String> otherConnections, List<RouteSpec> otherRoutes) {
-        return otherRoutes.equals(routes) && otherConnections.equals(connections);
+        return connections;
     }
 
     /** The hosts whose HTTP requests the application gets. */

@@ -7,7 +7,6 @@ import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.ProxySpec;
-import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -20,6 +19,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -39,6 +39,7 @@ final class RoutingTable {
     private final EndpointAddressRules addresses;
     private final boolean plansVersions;
     private final CertificateQuota certificateQuota = new CertificateQuota();
+    private final AssignedRoutes routes = new AssignedRoutes();
     private final Rollouts rollouts = new Rollouts();
     private final ProblemFinder problemFinder = new ProblemFinder();
 
@@ -49,7 +50,7 @@ final class RoutingTable {
     private long revision;
     private ProxySpec spec = ProxySpec.empty();
     private List<Problem> problems = List.of();
-    private Map<Integer, List<RouteSpec>> routesByPort = Map.of();
+
     private Map<String, Claims> certificateHosts = Map.of();
 
     /**
@@ -73,7 +74,11 @@ final class RoutingTable {
 
     /** Lets a copy share the routes of its original. */
     void reuse(RoutingTable original) {
-        routesByPort = original.routesByPort;
+        routes.copyFrom(original.routes);
+    }
+
+    void forgetRoutes() {
+        routes.copyFrom(new AssignedRoutes());
     }
 
     /** The revision grows only if anything else in the spec changes. */
@@ -176,8 +181,7 @@ final class RoutingTable {
         followAwayBackends(findings, now);
         // Once more, because other endpoints may count as reachable now.
         applications.leftovers().forEach(RegisteredApplication::forgetDerived);
-        RouteAssignment assignment = RouteAssignment.of(applications.claims(), policy, limitedWait, routesByPort);
-        routesByPort = assignment.routesByPort();
+        RouteAssignment assignment = routes.update(applications, policy, limitedWait);
         Map<ListenPort, PortUsage> ports = applications.claims().ports();
         decisions = OperatorDecisions.of(policy.shared(), members, now);
         ProxySpec next = new SpecDerivation(policy, decisions, addresses)
@@ -202,7 +206,15 @@ final class RoutingTable {
 
     private void planVersions(Instant now) {
         boolean settled = members.present().stream().allMatch(RegisteredMember::isSettled);
-        applications.applications().values().forEach(application -> application.planVersions(rollouts, settled, now));
+        rollouts.applications().stream()
+                .map(applications.applications()::get)
+                .filter(Objects::nonNull)
+                .forEach(application -> application.derived().planned = false);
+        applications.applications().values().forEach(application -> {
+            if (!application.derived().planned) {
+                application.planVersions(rollouts, settled, now);
+            }
+        });
         rollouts.keepOnly(applications.applications().keySet(), now);
     }
 
@@ -267,13 +279,9 @@ final class RoutingTable {
 
     /** Settings for a plain name that only tenants use may be meant to protect one of them. */
     private void findUnusedSettings(SharedConfig shared, List<ProblemFinder.Finding> findings) {
-        if (shared.applications().isEmpty()) {
-            return;
-        }
-        for (String name : applications.applications().keySet()) {
+        for (String name : applications.qualifiedNames()) {
             String plain = UpstreamSpec.localName(name);
-            if (!plain.equals(name)
-                    && shared.applications().containsKey(plain)
+            if (shared.applications().containsKey(plain)
                     && shared.application(plain).owner().isEmpty()
                     && !shared.applications().containsKey(name)
                     && !applications.applications().containsKey(plain)) {

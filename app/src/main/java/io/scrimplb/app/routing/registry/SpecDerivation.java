@@ -121,13 +121,14 @@ final class SpecDerivation {
         }
         table.deriveIn(new Derived.Surroundings(
                 listeners, suspected, leaving, decisions.members(), decisions.maintenanceEnd()));
-        RouteTexts.assign(assignment, ports, applications.values());
+
         List<UpstreamSpec> upstreams = new ArrayList<>(applications.size());
         applications.values().forEach(application -> {
             Derived derived = application.derived();
-            if (derived.upstream == null && !derived.routes.isEmpty()) {
+            if (derived.upstream == null && !application.routes().isEmpty()) {
                 List<ProblemFinder.Finding> found = new ArrayList<>();
-                UpstreamSpec spec = upstream(application, derived.routes.hosts(), suspected, leaving, listeners, found);
+                UpstreamSpec spec =
+                        upstream(application, application.routes().hosts(), suspected, leaving, listeners, found);
                 derived.upstream = new Derived.Upstream(spec, List.copyOf(found));
             }
             if (derived.upstream != null) {

@@ -1,14 +1,17 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** The {@linkplain EndpointLabels labels} of the endpoints behind tunnels, for where only the address is known. Thread-safe; takes no lock. */
 public final class TunnelLabels {
@@ -17,8 +20,17 @@ public final class TunnelLabels {
     /** Requests may outlast their endpoint. */
     private volatile Map<String, String> before = Map.of();
 
-    /** Takes a spec before the proxy gets it. */
+    private List<UpstreamSpec> followed = List.of();
+
+    /** Takes a spec before the proxy gets it. One call at a time. */
     public void follow(ProxySpec spec) {
+        Difference<UpstreamSpec> changed = Difference.by(UpstreamSpec::name, followed, spec.upstreams());
+        followed = spec.upstreams();
+        if (Stream.concat(changed.removed().stream(), changed.added().stream())
+                .flatMap(upstream -> upstream.endpoints().stream())
+                .noneMatch(endpoint -> TunnelAddress.is(endpoint.address().getAddress()))) {
+            return;
+        }
         Map<String, String> next = new HashMap<>();
         for (UpstreamSpec upstream : spec.upstreams()) {
             for (EndpointSpec endpoint : upstream.endpoints()) {

@@ -81,7 +81,8 @@ public final class Rollouts {
     }
 
     /**
-     * Takes the versions that an application has now, and says what each does. Call it for all applications, then {@link #keepOnly}.
+     * Takes the versions that an application has now, and says what each does. Call it for the {@link #applications} and for all that have
+     * changed, then {@link #keepOnly}.
      *
      * @param versions may have the same version several times
      * @param settled whether all backends in the cluster have announced their applications
@@ -101,6 +102,11 @@ public final class Rollouts {
             onServingChanged.run();
         }
         return rollout.plan();
+    }
+
+    /** A live view of the applications that have versions, or had some. */
+    public Set<String> applications() {
+        return Collections.unmodifiableSet(known.keySet());
     }
 
     /** Forgets the applications that are gone, except for what was decided about them. */
