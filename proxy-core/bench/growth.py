@@ -80,7 +80,7 @@ class Fleet:
         stack.callback(origin.shutdown)
         self._database = Database(stack, self.directory)
         url = "jdbc:postgresql://127.0.0.1/postgres"
-        store = {"type": "postgresql", "url": url, "user": "scrimp", "password": "unused"}
+        store = {"type": "postgresql", "url": url, "user": "scrimp", "password": "unused", "timeout": "60s"}
         common = {"bind-address": "127.0.0.1", "cluster-secret": os.urandom(24).hex()}
         own = {"store": store, "limits": {"memory": memory}}
         balancer = {**common, "port": _CLUSTER, "admin-address": f"127.0.0.1:{_ADMIN}"}

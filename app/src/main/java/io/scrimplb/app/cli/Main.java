@@ -25,6 +25,9 @@ public final class Main {
      */
     private static final String FLIGHT_RECORDER_EVENTS = "io.netty.jfr.enabled";
 
+    /** Types that no flag has. picocli would load their classes, those of JDBC too. */
+    private static final String UNUSED_CONVERTERS = "picocli.converters.excludes";
+
     private Main() {}
 
     public static void main(String[] args) {
@@ -40,6 +43,7 @@ public final class Main {
         setDefault(LEAK_DETECTION, "disabled");
         setDefault(OWN_DIRECT_MEMORY, "true");
         setDefault(FLIGHT_RECORDER_EVENTS, "false");
+        setDefault(UNUSED_CONVERTERS, "java.sql.*,java.time.*");
     }
 
     private static void setDefault(String property, String value) {

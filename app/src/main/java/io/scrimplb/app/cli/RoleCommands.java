@@ -3,6 +3,7 @@ package io.scrimplb.app.cli;
 import io.scrimplb.app.config.AcmeConfig;
 import io.scrimplb.app.config.LoadRequest;
 import io.scrimplb.app.config.LoadedConfig;
+import io.scrimplb.app.config.StaticBackendLimit;
 import io.scrimplb.app.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
 import java.util.Optional;
@@ -53,6 +54,7 @@ record RoleCommands(CommandContext context) {
             if (flags.hasAcme()) {
                 config.config().loadBalancer().tls().acme().ifPresent(RoleCommands::logTerms);
             }
+            StaticBackendLimit.check(config);
             checkHeap(config.config().loadBalancer().limits().memoryBytes());
             return context.roles().runLoadBalancer(config, Boolean.TRUE.equals(replace.getValue()));
         });

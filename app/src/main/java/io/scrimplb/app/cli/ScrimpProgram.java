@@ -190,6 +190,12 @@ final class ScrimpProgram {
             context.err().println("scrimp: " + known.getMessage());
             return known.exitCode();
         }
+        if (failure instanceof OutOfMemoryError) {
+            context.err()
+                    .println("scrimp: out of memory (" + CommandSpecs.oneLine(failure)
+                            + "); raise limits.memory, or make the configuration smaller");
+            return ExitCode.FAILURE;
+        }
         context.err()
                 .println("scrimp: internal error: " + CommandSpecs.oneLine(failure)
                         + (debug ? "" : "; set " + DEBUG_VARIABLE + "=1 for details"));

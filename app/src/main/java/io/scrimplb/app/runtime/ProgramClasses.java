@@ -5,6 +5,7 @@ import io.scrimplb.app.process.jvm.ClassDataArchive;
 import io.scrimplb.app.runtime.backend.Backend;
 import java.io.File;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.jar.JarFile;
 import java.util.zip.ZipEntry;
@@ -32,18 +33,23 @@ final class ProgramClasses {
             "picocli.CommandLine$IExitCodeGenerator");
 
     /**
-     * Packages of which a backend uses single classes, all of them from its start on. The rest of them, 400 classes, belongs
+     * Packages of which a backend uses single classes, all of them from its start on. The rest of them belongs
      * to load balancers.
      */
     private static final List<String> OF_LOAD_BALANCERS = List.of(
             "io.scrimplb.proxy",
+            "io.scrimplb.proxy.health",
             "io.scrimplb.proxy.spec",
             "io.scrimplb.proxy.telemetry",
             "io.scrimplb.app.certificates",
-            "io.scrimplb.app.cli",
             "io.scrimplb.app.monitoring.fleet",
+            "io.scrimplb.app.monitoring.metrics",
+            "io.scrimplb.app.routing",
             "io.scrimplb.app.routing.registry",
             "io.scrimplb.app.store");
+
+    /** Only with one of these packages does a backend carry the traffic of clients. */
+    private static final List<String> FORWARDING = List.of("io.scrimplb.proxy.tunnel", "io.scrimplb.app.local.server");
 
     private ProgramClasses() {}
 
@@ -54,10 +60,22 @@ final class ProgramClasses {
             ClassLoader loader = ProgramClasses.class.getClassLoader();
             // An archive has them all, and stays as it is.
             if (!ClassDataArchive.isInUse()) {
-                load(jar, loader, role instanceof Backend ? OF_LOAD_BALANCERS : List.of());
+                load(jar, loader, unneeded(role, loader));
             }
             LATE.forEach(name -> load(name, loader));
         }
+    }
+
+    private static List<String> unneeded(RunningRole role, ClassLoader loader) {
+        // A process runs only one command.
+        List<String> packages = new ArrayList<>(List.of("io.scrimplb.app.cli"));
+        if (role instanceof Backend) {
+            packages.addAll(OF_LOAD_BALANCERS);
+            if (FORWARDING.stream().allMatch(name -> loader.getDefinedPackage(name) == null)) {
+                packages.add("io.scrimplb.proxy.transport");
+            }
+        }
+        return packages;
     }
 
     /** Loads the rest of each package that is in use, so nothing of features that are off. */
@@ -65,10 +83,13 @@ final class ProgramClasses {
         try (JarFile jar = new JarFile(program)) {
             jar.stream()
                     .map(ZipEntry::getName)
-                    .filter(name -> name.startsWith(OWN) && name.endsWith(SUFFIX))
+                    .filter(name ->
+                            name.startsWith(OWN) && name.endsWith(SUFFIX) && !name.endsWith("/package-info.class"))
                     .map(name ->
                             name.substring(0, name.length() - SUFFIX.length()).replace('/', '.'))
                     .filter(name -> inUse(name.substring(0, name.lastIndexOf('.')), loader, except))
+                    // Loading a class also brings in the packages of its supertypes, and those are not in use.
+                    .toList()
                     .forEach(name -> load(name, loader));
         } catch (IOException e) {
             log.debug("the classes in {} could not be loaded early", program, e);

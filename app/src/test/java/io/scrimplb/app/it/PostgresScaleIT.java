@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(Rig.TEST_SECONDS)
 class PostgresScaleIT {
     private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 1_100);
-    private static final String HEAP = "-Xmx" + System.getProperty("scrimp.test.heap", "192m");
+    private static final String HEAP = "-Xmx" + System.getProperty("scrimp.test.heap", "256m");
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -89,6 +89,26 @@ class PostgresScaleIT {
         database.stop();
         balancer.start(HEAP);
         Figures.tell("first answer after a restart without the database", Waiting.routed(listen, last, "0"));
+
+        balancer.process().kill();
+        balancer.process().awaitExit();
+        database.start();
+        refusesWhatDoesNotFit(database, balancer, listen);
+    }
+
+    private static void refusesWhatDoesNotFit(PostgresServer database, DatabaseBalancer balancer, int listen)
+            throws Exception {
+        String room = "do not fit into the memory of this load balancer, which has room for 900; raise limits.memory";
+        Scrimp small = balancer.start("-Xmx32m");
+        Waiting.until(
+                "the log tells why",
+                () -> String.join("\n", small.stderr()).contains(APPLICATIONS + " static backends " + room));
+
+        database.psql("scrimp_owner", "DELETE FROM scrimp.documents WHERE substr(name, 4)::int > 900");
+        Waiting.routed(listen, "app900.test", "0");
+        String content = "{\"addresses\": [\"127.0.0.1:1\"], \"domains\": [\"more.test\"]}";
+        assertThat(balancer.send("PUT", "static-backends/more", content).body())
+                .contains("901 static backends " + room);
     }
 
     private static Duration processorTime(Scrimp process) {

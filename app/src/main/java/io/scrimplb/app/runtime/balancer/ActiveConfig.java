@@ -9,6 +9,7 @@ import io.scrimplb.app.config.Reload;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.SharedConfigReader;
 import io.scrimplb.app.config.StaticBackendConfig;
+import io.scrimplb.app.config.StaticBackendLimit;
 import io.scrimplb.app.config.TlsConfig;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.HostPort;
@@ -274,7 +275,15 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     @Override
     public Effects effects(Configuration current, Configuration candidate) throws StoreException {
         synchronized (candidateLock) {
-            return new DocumentPreview(loaded.config().loadBalancer(), control).of(side(current), side(candidate));
+            DocumentPreview.Side before = side(current);
+            DocumentPreview.Side after = side(candidate);
+            Optional<String> refusal =
+                    StaticBackendLimit.refusal(after.applications().size());
+            if (refusal.isPresent()
+                    && after.applications().size() > before.applications().size()) {
+                throw new StoreException(StoreException.Kind.LIMIT, refusal.get());
+            }
+            return new DocumentPreview(loaded.config().loadBalancer(), control).of(before, after);
         }
     }
 

@@ -97,7 +97,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
     @Override
     public boolean adopt(Mirror other, Mirror.Position lost) {
         Mirror now = mirror.updateAndGet(
-                own -> (other.serial() > own.serial() || own.position().equals(lost)) && !own.isUnknownTo(other)
+                own -> (other.serial() > own.serial() || own.position().equals(lost))
+                                && !own.isUnknownTo(other)
+                                && other.tooLarge().isEmpty()
                         ? other
                         : own);
         follower.readSoon();
@@ -133,6 +135,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
             // More likely a wrong URL or a lost database than the wish to serve nothing.
             throw new SQLException("it has none of the documents that this load balancer knows; restore it, or stop all"
                     + " load balancers and delete " + copy);
+        }
+        Optional<String> tooLarge = read.equals(known) ? Optional.empty() : read.tooLarge();
+        if (tooLarge.isPresent()) {
+            throw new SQLException(tooLarge.get());
         }
         // If another load balancer was faster, the read that it causes goes on from there.
         if (mirror.compareAndSet(known, read)) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.store.postgresql;
 
+import io.scrimplb.app.config.StaticBackendLimit;
 import io.scrimplb.app.store.Configuration;
 import io.scrimplb.app.store.Document;
 import io.scrimplb.app.store.DocumentKey;
@@ -97,6 +98,15 @@ final class Mirror {
     /** Whether this has documents, and the other one knows none of them, not even as deleted. */
     boolean isUnknownTo(Mirror other) {
         return !entries.isEmpty() && entries.keySet().stream().noneMatch(other.entries::containsKey);
+    }
+
+    /** Why this load balancer cannot serve these documents; empty if it can. */
+    Optional<String> tooLarge() {
+        return entries.size() <= StaticBackendLimit.MAX
+                ? Optional.empty()
+                : StaticBackendLimit.refusal(entries.values().stream()
+                        .filter(entry -> entry.key().kind().equals(StaticBackendLimit.KIND) && entry.chars() > 0)
+                        .count());
     }
 
     /** Why changes have no effect, one line for each document. */

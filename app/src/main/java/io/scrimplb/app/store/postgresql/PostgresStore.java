@@ -125,7 +125,7 @@ public final class PostgresStore implements ConfigStore {
      */
     @Override
     public void open(FeatureContext context) {
-        Optional<Mirror> saved = copy.read();
+        Optional<Mirror> saved = copy.read().filter(mirror -> mirror.tooLarge().isEmpty());
         restored = saved.isPresent();
         documents.start(saved.orElse(Mirror.EMPTY), restored ? START_WITH_COPY : START_WITHOUT_COPY);
         update();
