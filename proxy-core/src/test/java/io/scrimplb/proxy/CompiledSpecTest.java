@@ -13,6 +13,7 @@ import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
+import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -36,12 +37,14 @@ import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
@@ -160,6 +163,7 @@ final class CompiledSpecTest {
         RandomSpecs specs = new RandomSpecs(new Random(seed));
         CompiledSpec compiled = CompiledSpec.empty(1, NO_TLS);
         Map<EndpointKey, EndpointState> states = new HashMap<>();
+        Set<String> members = new HashSet<>();
         Map<String, RequestCounters> requests = new HashMap<>();
         for (int step = 0; step < STEPS; step++) {
             compiled = compiled.next(specs.next());
@@ -174,6 +178,13 @@ final class CompiledSpecTest {
             Map<String, RequestCounters> requestsNow = new HashMap<>();
             compiled.requestCounters().forEach(counters -> requestsNow.put(text(counters), counters));
             String context = "seed " + seed + ", step " + step;
+            List<Endpoint> all = new ArrayList<>();
+            compiled.forEachEndpoint(all::add);
+            all.removeIf(endpoint -> endpoint.key().member().equals(EndpointSpec.STATIC_MEMBER));
+            all.forEach(endpoint -> members.add(endpoint.key().member()));
+            assertThat(members.stream().map(compiled::endpointsOf).flatMap(List::stream))
+                    .as(context)
+                    .containsExactlyInAnyOrderElementsOf(all);
             states.forEach((key, state) -> {
                 EndpointState there = now.get(key);
                 assertThat(state.retired()).as(context).isEqualTo(there == null);
@@ -188,6 +199,7 @@ final class CompiledSpecTest {
             requests.clear();
             requests.putAll(requestsNow);
         }
+        assertThat(members).isNotEmpty();
     }
 
     @Test

@@ -100,9 +100,7 @@ class PostgresScaleIT {
             throws Exception {
         String room = "do not fit into the memory of this load balancer, which has room for 900; raise limits.memory";
         Scrimp small = balancer.start("-Xmx32m");
-        Waiting.until(
-                "the log tells why",
-                () -> String.join("\n", small.stderr()).contains(APPLICATIONS + " static backends " + room));
+        small.awaitLog(APPLICATIONS + " static backends " + room);
 
         database.psql("scrimp_owner", "DELETE FROM scrimp.documents WHERE substr(name, 4)::int > 900");
         Waiting.routed(listen, "app900.test", "0");

@@ -89,7 +89,7 @@ final class ChangeLog {
     }
 
     /** The last change up to a serial. */
-    private static Mirror.Position position(Connection connection, long upTo) throws SQLException {
+    static Mirror.Position position(Connection connection, long upTo) throws SQLException {
         try (PreparedStatement query = prepare(
                         connection,
                         "SELECT serial, revision FROM scrimp.changes WHERE serial <= ? ORDER BY serial DESC LIMIT 1",

@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -42,6 +43,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
 
     private volatile Optional<String> failure = Optional.of("it has not answered yet");
     private volatile long lastRead = Long.MIN_VALUE;
+
+    /** Where the documents last did not fit into the memory. Reading them takes seconds, so only a change is a reason to try again. */
+    private volatile Map<Mirror.Position, String> unfit = Map.of();
 
     /**
      * @param copy the file of the last good copy, for messages
@@ -127,6 +131,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private Mirror read(Connection open) throws SQLException {
         long began = ChangeLogFollower.millis();
         Mirror known = mirror();
+        String stillUnfit = unfit.isEmpty() ? null : unfit.get(ChangeLog.position(open, Long.MAX_VALUE));
+        if (stillUnfit != null) {
+            throw new SQLException(stillUnfit);
+        }
         // An older version of this program may have refused what this one understands.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
@@ -137,6 +145,7 @@ final class DatabaseDocuments implements PeerExchange.Store {
                     + " load balancers and delete " + copy);
         }
         Optional<String> tooLarge = read.equals(known) ? Optional.empty() : read.tooLarge();
+        unfit = tooLarge.map(why -> Map.of(read.position(), why)).orElse(Map.of());
         if (tooLarge.isPresent()) {
             throw new SQLException(tooLarge.get());
         }
