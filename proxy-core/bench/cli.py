@@ -99,7 +99,7 @@ def _parser() -> argparse.ArgumentParser:
     changes = commands.add_parser("growth", help="what one change costs, with 100 and with 10,000 applications")
     changes.set_defaults(command=_growth)
     _add_programs(changes)
-    changes.add_argument("--rounds", type=_positive, default=5, help="changes of each kind (default %(default)s)")
+    changes.add_argument("--rounds", type=_positive, default=3, help="changes of each kind (default %(default)s)")
 
     logins = commands.add_parser("auth", help="what passwords cost, and what wrong ones do to other applications")
     logins.set_defaults(command=_auth, java_options=JAVA_OPTIONS)

@@ -162,7 +162,7 @@ WAYS = {
 }
 
 
-def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: int = 5) -> str:
+def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: int = 3) -> str:
     """Runs all jars and sizes side by side."""
     with ExitStack() as stack:
         directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="scrimp-growth-")))
