@@ -16,7 +16,7 @@ import java.util.OptionalLong;
  * @param heapBytes limit of the heap
  * @param bufferBytes limit of buffers outside the heap
  * @param youngBytes part of the heap for new objects; 0 for a fifth. All of it is in use soon, even if little happens
- * @param optimizing whether the JVM may use its optimizing compiler, which takes 10 MB and more
+ * @param optimizing whether the JVM may use its optimizing compiler
  */
 public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, boolean optimizing) {
     private static final long MB = 1L << 20;
@@ -28,6 +28,33 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
 
     /** From here on, the optimizing compiler is worth its memory. */
     private static final long OPTIMIZING_FROM = 256 * MB;
+
+    /** What that compiler, its profiles and its code take under load. */
+    private static final long OPTIMIZING_BYTES = 16 * MB;
+
+    /** Without the optimizing compiler, the quick one inlines more than it does as a first stage. */
+    private static final List<String> QUICK = List.of(
+            "-XX:TieredStopAtLevel=1",
+            "-XX:C1InlineStackLimit=15",
+            "-XX:C1MaxInlineSize=50",
+            "-XX:C1MaxTrivialSize=12");
+
+    /**
+     * Keeps each compilation of the optimizing compiler small. Forwarding consists of many short methods without long loops. With the JVM's
+     * own settings they are compiled again and again as parts of their callers, which takes four times as long and three times the memory.
+     * Until then they run in their slowest compiled form, and after each new kind of traffic again.
+     */
+    private static final List<String> OPTIMIZING = List.of(
+            "-XX:TieredStopAtLevel=4",
+            "-XX:CICompilerCount=2",
+            "-XX:MaxInlineLevel=7",
+            "-XX:FreqInlineSize=120",
+            "-XX:InlineSmallCode=1000",
+            "-XX:LoopUnrollLimit=0",
+            "-XX:LoopOptsCount=5",
+            "-XX:-DoEscapeAnalysis",
+            "-XX:MaxNodeLimit=25000",
+            "-XX:NodeLimitFudgeFactor=1000");
 
     /** What the native library of QUIC and the classes of HTTP/3 have resident. */
     private static final long HTTP3_BYTES = 8 * MB;
@@ -52,10 +79,11 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
     public static MemoryPlan of(Role role, OptionalLong limitBytes, long machineBytes) {
         long limit = limitBytes.orElseGet(() -> automatic(role, machineBytes));
         Baseline needs = Baseline.of(role);
-        long rest = Math.max(0, limit - needs.fixed());
+        boolean optimizing = limit >= OPTIMIZING_FROM;
+        long rest = Math.max(0, limit - needs.fixed() - (optimizing ? OPTIMIZING_BYTES : 0));
         long buffers = wholeMegabytes(Math.max(needs.leastBuffers(), rest / 4));
         long heap = wholeMegabytes(Math.max(needs.leastHeap(), rest - buffers));
-        return new MemoryPlan(heap, buffers, needs.young(), limit >= OPTIMIZING_FROM);
+        return new MemoryPlan(heap, buffers, needs.young(), optimizing);
     }
 
     /** As {@link #of}, for the machine or container that this process runs in. */
@@ -104,9 +132,9 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:MarkSweepDeadRatio=0",
                 "-Xss256k",
                 "-XX:MaxDirectMemorySize=" + bufferBytes / MB + "m",
-                "-XX:TieredStopAtLevel=" + (optimizing ? 4 : 1),
                 "-XX:TrimNativeHeapInterval=5000",
                 "-XX:-UsePerfData"));
+        options.addAll(optimizing ? OPTIMIZING : QUICK);
         if (youngBytes > 0) {
             options.add("-Xmn" + youngBytes / MB + "m");
         }
