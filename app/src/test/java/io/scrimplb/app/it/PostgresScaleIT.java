@@ -13,8 +13,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * More applications than the embedded store takes, read with TLS, and what they cost. The figures of the page about PostgreSQL are
- * from {@code -Dscrimp.test.applications=10000}.
+ * More applications than the embedded store takes, read with TLS, and what they cost. Try it with more by
+ * {@code -Dscrimp.test.applications=10000}.
  */
 @Timeout(Rig.TEST_SECONDS)
 class PostgresScaleIT {
