@@ -12,6 +12,7 @@ from pathlib import Path
 
 import auth
 import first_seconds
+import growth
 import idle
 import machine
 import syscalls
@@ -33,7 +34,7 @@ def main(arguments: list[str]) -> int:
     for signal_ in (signal.SIGTERM, signal.SIGHUP, signal.SIGALRM, signal.SIGINT):
         signal.signal(signal_, _end)
     # The command for everything is the one without a word.
-    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small", "idle", "auth", "tunnel")
+    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small", "idle", "auth", "growth", "tunnel")
     if not arguments or arguments[0] not in (*commands, "-h", "--help"):
         arguments = ["measure", *arguments]
     options = _parser().parse_args(arguments)
@@ -56,7 +57,7 @@ def _end(number: int, _frame: object) -> None:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="run", description="Compares Scrimp LB with other proxies on this machine.")
-    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small,idle,auth,tunnel}")
+    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small,idle,auth,growth,tunnel}")
 
     measure = commands.add_parser("measure", help="measure and print the tables (the default)")
     measure.set_defaults(command=_measure)
@@ -101,6 +102,11 @@ def _parser() -> argparse.ArgumentParser:
     quiet.set_defaults(command=_idle)
     _add_programs(quiet)
     quiet.add_argument("--only", choices=("cost", "members"), help="one of the two tables")
+
+    changes = commands.add_parser("growth", help="what one change costs, with 100 and with 10,000 applications")
+    changes.set_defaults(command=_growth)
+    _add_programs(changes)
+    changes.add_argument("--rounds", type=_positive, default=3, help="changes of each kind (default %(default)s)")
 
     logins = commands.add_parser("auth", help="what passwords cost, and what wrong ones do to other applications")
     logins.set_defaults(command=_auth, java_options="", memory="256m")
@@ -281,6 +287,9 @@ def _idle(options: argparse.Namespace) -> None:
     for name, table in (("cost", idle.table), ("members", idle.members_table)):
         if options.only in (None, name):
             _say(table(tools.java(options.java), dict(_jars(options)), _say))
+
+def _growth(options: argparse.Namespace) -> None:
+    _say(growth.table(tools.java(options.java), dict(_jars(options)), _say, options.rounds))
 
 
 def _auth(options: argparse.Namespace) -> None:

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing;
 
 import io.scrimplb.app.config.StaticBackendConfig;
 import io.scrimplb.app.config.schema.HostPort;
+import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.process.Worker;
@@ -19,12 +20,15 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -60,6 +64,11 @@ public final class StaticBackends implements AutoCloseable {
     private List<StaticBackendConfig> configured = List.of();
     private Map<String, List<InetAddress>> known = Map.of();
 
+    /** One for each of {@link #configured}. */
+    private List<StaticApplication> made = List.of();
+
+    private Set<String> names = Set.of();
+
     /** @param changed gets all applications when an address changed; must return at once */
     public StaticBackends(Lookup lookup, Consumer<List<StaticApplication>> changed) {
         this.lookup = lookup;
@@ -93,7 +102,15 @@ public final class StaticBackends implements AutoCloseable {
 
     /** Asks under the lock, so that of two changes at the same time none is lost. */
     private synchronized void configure(Supplier<List<StaticBackendConfig>> latest) {
-        configured = List.copyOf(latest.get());
+
+        List<StaticBackendConfig> next = List.copyOf(latest.get());
+        Difference<StaticBackendConfig> changed = Difference.by(StaticBackendConfig::name, configured, next);
+        if (!hostNames(changed.removed()).isEmpty()
+                || !hostNames(changed.added()).isEmpty()) {
+            names = hostNames(next);
+        }
+        made = applications(next, this::application);
+        configured = next;
         if (!repeating && !names().isEmpty()) {
             repeating = true;
             worker.every(Duration.ofSeconds(INTERVAL_SECONDS), this::lookUp);
@@ -101,9 +118,8 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     private synchronized List<StaticApplication> passOn() {
-        List<StaticApplication> applications = applications();
-        changed.accept(applications);
-        return applications;
+        changed.accept(made);
+        return made;
     }
 
     private void awaitLookup() {
@@ -137,7 +153,8 @@ public final class StaticBackends implements AutoCloseable {
         next.keySet().retainAll(names());
         if (!next.equals(known)) {
             known = next;
-            changed.accept(applications());
+            made = configured.stream().map(this::application).toList();
+            changed.accept(made);
         }
     }
 
@@ -178,53 +195,63 @@ public final class StaticBackends implements AutoCloseable {
     }
 
     private synchronized Set<String> names() {
-        Set<String> names = new LinkedHashSet<>();
-        for (StaticBackendConfig backend : configured) {
-            for (HostPort address : backend.addresses()) {
-                if (IpLiteral.parse(address.host()).isEmpty()) {
-                    names.add(address.host());
-                }
-            }
-        }
         return names;
     }
 
-    private synchronized List<StaticApplication> applications() {
-        return applications(configured);
+    private static Set<String> hostNames(List<StaticBackendConfig> backends) {
+        return backends.stream()
+                .flatMap(backend -> backend.addresses().stream())
+                .map(HostPort::host)
+                .filter(host -> IpLiteral.parse(host).isEmpty())
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     /** The applications that other configurations would give. Changes nothing, and asks no name server: a new name gets an address for examples. */
     public synchronized List<StaticApplication> preview(List<StaticBackendConfig> backends) {
-        return applications(backends.stream()
-                .map(one -> one.local().isPresent()
-                                || one.addresses().stream()
-                                        .anyMatch(address ->
-                                                resolved(address).get(0).isUnresolved())
-                        ? one.at(EXAMPLE)
-                        : one)
-                .toList());
+        return applications(backends, one -> {
+            StaticApplication real = application(one);
+            return one.local().isPresent() || isUnresolved(real) ? application(one.at(EXAMPLE)) : real;
+        });
     }
 
-    private List<StaticApplication> applications(List<StaticBackendConfig> backends) {
-        List<StaticApplication> applications = new ArrayList<>();
+    private static boolean isUnresolved(StaticApplication application) {
+        return application.addresses().stream().anyMatch(InetSocketAddress::isUnresolved);
+    }
+
+    /** Makes only those applications that are not there yet. That is quick if the backends are sorted by name. */
+    private List<StaticApplication> applications(
+            List<StaticBackendConfig> backends, Function<StaticBackendConfig, StaticApplication> maker) {
+        List<StaticApplication> applications = new ArrayList<>(backends.size());
+        int at = 0;
         for (StaticBackendConfig backend : backends) {
-            // A set, because two names may have the same address.
-            Set<InetSocketAddress> addresses = new LinkedHashSet<>();
-            for (HostPort address : backend.addresses()) {
-                addresses.addAll(resolved(address));
+            while (at < made.size()
+                    && !Objects.equals(configured.get(at), backend)
+                    && configured.get(at).name().compareTo(backend.name()) <= 0) {
+                at++;
             }
-            applications.add(new StaticApplication(
-                    backend.name(),
-                    List.copyOf(addresses),
-                    backend.listenPort().orElse(null),
-                    backend.protocol(),
-                    backend.domains(),
-                    backend.paths(),
-                    backend.version().orElse(null),
-                    backend.weight(),
-                    backend.options()));
+            StaticApplication same =
+                    at < made.size() && Objects.equals(configured.get(at), backend) ? made.get(at++) : null;
+            applications.add(same != null && (names.isEmpty() || !isUnresolved(same)) ? same : maker.apply(backend));
         }
         return List.copyOf(applications);
+    }
+
+    private StaticApplication application(StaticBackendConfig backend) {
+        // A set, because two names may have the same address.
+        Set<InetSocketAddress> addresses = new LinkedHashSet<>();
+        for (HostPort address : backend.addresses()) {
+            addresses.addAll(resolved(address));
+        }
+        return new StaticApplication(
+                backend.name(),
+                List.copyOf(addresses),
+                backend.listenPort().orElse(null),
+                backend.protocol(),
+                backend.domains(),
+                backend.paths(),
+                backend.version().orElse(null),
+                backend.weight(),
+                backend.options());
     }
 
     private List<InetSocketAddress> resolved(HostPort address) {

@@ -14,6 +14,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
@@ -42,6 +43,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
 
     private volatile Optional<String> failure = Optional.of("it has not answered yet");
     private volatile long lastRead = Long.MIN_VALUE;
+
+    /** Where the documents last did not fit into the memory. Reading them takes seconds, so only a change is a reason to try again. */
+    private volatile Map<Mirror.Position, String> unfit = Map.of();
 
     /**
      * @param copy the file of the last good copy, for messages
@@ -97,7 +101,9 @@ final class DatabaseDocuments implements PeerExchange.Store {
     @Override
     public boolean adopt(Mirror other, Mirror.Position lost) {
         Mirror now = mirror.updateAndGet(
-                own -> (other.serial() > own.serial() || own.position().equals(lost)) && !own.isUnknownTo(other)
+                own -> (other.serial() > own.serial() || own.position().equals(lost))
+                                && !own.isUnknownTo(other)
+                                && other.tooLarge().isEmpty()
                         ? other
                         : own);
         follower.readSoon();
@@ -125,6 +131,10 @@ final class DatabaseDocuments implements PeerExchange.Store {
     private Mirror read(Connection open) throws SQLException {
         long began = ChangeLogFollower.millis();
         Mirror known = mirror();
+        String stillUnfit = unfit.isEmpty() ? null : unfit.get(ChangeLog.position(open, Long.MAX_VALUE));
+        if (stillUnfit != null) {
+            throw new SQLException(stillUnfit);
+        }
         // An older version of this program may have refused what this one understands.
         boolean judgeAgain = lastRead == Long.MIN_VALUE && !known.refusals().isEmpty();
         Mirror base = judgeAgain ? Mirror.EMPTY : known;
@@ -133,6 +143,11 @@ final class DatabaseDocuments implements PeerExchange.Store {
             // More likely a wrong URL or a lost database than the wish to serve nothing.
             throw new SQLException("it has none of the documents that this load balancer knows; restore it, or stop all"
                     + " load balancers and delete " + copy);
+        }
+        Optional<String> tooLarge = read.equals(known) ? Optional.empty() : read.tooLarge();
+        unfit = tooLarge.map(why -> Map.of(read.position(), why)).orElse(Map.of());
+        if (tooLarge.isPresent()) {
+            throw new SQLException(tooLarge.get());
         }
         // If another load balancer was faster, the read that it causes goes on from there.
         if (mirror.compareAndSet(known, read)) {
