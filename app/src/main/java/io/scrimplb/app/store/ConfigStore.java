@@ -4,6 +4,7 @@ import io.scrimplb.app.feature.Feature;
 import io.scrimplb.app.feature.FeatureContext;
 import io.scrimplb.app.feature.metrics.AppMetrics;
 import io.scrimplb.app.process.Problem;
+import io.scrimplb.app.process.StartException;
 import io.scrimplb.app.process.Subject;
 import java.time.Instant;
 import java.util.List;
@@ -46,7 +47,7 @@ public interface ConfigStore extends Feature {
 
     /** Registers the problems, the check and the metric that every store has. */
     @Override
-    default void open(FeatureContext context) {
+    default void open(FeatureContext context) throws StartException {
         context.addProblems(this::problems);
         context.addCatchUpCheck(() -> isCaughtUp() ? List.of() : List.of("catching up with the shared configuration"));
         context.metrics()

@@ -1,6 +1,7 @@
 package io.scrimplb.app.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -67,7 +68,7 @@ final class ConfigResourcesTest {
     void start(@TempDir Path directory) {
         network.join("lb-a", peers);
         store = new EmbeddedStore(new StateDirectory(directory), RULES, peers, roster);
-        store.open(new FeatureContext());
+        assertThatNoException().isThrownBy(() -> store.open(new FeatureContext()));
         store.start();
         resources = new ConfigResources(store, RULES, roster).resources();
     }

@@ -100,13 +100,20 @@ class PostgresScaleIT {
             throws Exception {
         String room = "do not fit into the memory of this load balancer, which has room for 900; raise limits.memory";
         Scrimp small = balancer.start("-Xmx32m");
-        small.awaitLog(APPLICATIONS + " static backends " + room);
+        small.awaitExit();
+        assertThat(small.stderr()).anyMatch(line -> line.contains(APPLICATIONS + " static backends " + room));
 
         database.psql("scrimp_owner", "DELETE FROM scrimp.documents WHERE substr(name, 4)::int > 900");
+        balancer.start("-Xmx32m");
         Waiting.routed(listen, "app900.test", "0");
         String content = "{\"addresses\": [\"127.0.0.1:1\"], \"domains\": [\"more.test\"]}";
         assertThat(balancer.send("PUT", "static-backends/more", content).body())
                 .contains("901 static backends " + room);
+
+        database.psql(
+                "scrimp_owner", "INSERT INTO scrimp.documents VALUES ('static-backends', 'more', '" + content + "')");
+        balancer.process().awaitLog("901 static backends " + room);
+        Waiting.routed(listen, "app900.test", "0");
     }
 
     private static Duration processorTime(Scrimp process) {

@@ -1,6 +1,7 @@
 package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
@@ -377,7 +378,7 @@ class PostgresStoreIT {
         Peers peers = new Peers();
         PostgresStore started = rig.closing(new PostgresStore(
                 config, new StateDirectory(directory.resolve(name)), ActiveConfig.rules(), peers, Rosters.of(peers)));
-        started.open(new FeatureContext());
+        assertThatNoException().isThrownBy(() -> started.open(new FeatureContext()));
         started.start();
         return started;
     }

@@ -100,9 +100,11 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     void tick() {
+        // First, because the tick may add a ping.
+        boolean drained = writer.isDrained();
         super.tick();
         questions = Math.max(0, questions - 1);
-        if (retired && streams().isEmpty()) {
+        if (retired && drained && streams().isEmpty()) {
             channel.close();
         }
     }
@@ -114,7 +116,8 @@ final class HubConnection extends TunnelConnection {
 
     @Override
     long restMillis() {
-        return backendRests && !retired ? REST_MILLIS : 0;
+        // Only ticks forget questions, and one tick comes before each rest.
+        return backendRests && !retired && questions <= 1 ? REST_MILLIS : 0;
     }
 
     private void asked() {

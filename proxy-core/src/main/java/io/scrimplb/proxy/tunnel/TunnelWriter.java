@@ -14,6 +14,7 @@ import io.netty.handler.codec.http2.Http2FrameTypes;
 import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2HeadersEncoder;
 import io.netty.handler.codec.http2.Http2Settings;
+import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -115,6 +116,11 @@ final class TunnelWriter {
     /** Whether the socket has not taken the last ping yet. */
     boolean pingWaits() {
         return pingWrite == null || !pingWrite.isDone();
+    }
+
+    /** Whether the socket has taken all frames. A stream counts as closed before that. */
+    boolean isDrained() {
+        return control == null && LingeringClose.pendingBytes(channel) == 0;
     }
 
     void answerPing(long data) {

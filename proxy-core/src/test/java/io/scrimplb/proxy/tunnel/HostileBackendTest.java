@@ -213,6 +213,27 @@ final class HostileBackendTest {
     }
 
     @Test
+    void aRetiredConnectionStaysUntilTheLastBytesOfItsStreamsHaveLeft() {
+        output.stalled = true;
+        WireStream upload = connection.add(3);
+        upload.send(List.of(Unpooled.wrappedBuffer(new byte[60_000])));
+        channel.runPendingTasks();
+        upload.endOutput();
+        upload.endInput();
+        connection.retire();
+
+        connection.tick();
+        channel.runPendingTasks();
+        assertThat(channel.isOpen()).isTrue();
+
+        output.stalled = false;
+        channel.flush();
+        assertThat(answers()).contains(Http2FrameTypes.DATA);
+        connection.tick();
+        assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
     void aShortMessageOvertakesALongOne() {
         WireStream download = connection.add(3);
         WireStream request = connection.add(5);

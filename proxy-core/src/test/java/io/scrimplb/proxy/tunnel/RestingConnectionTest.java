@@ -40,6 +40,19 @@ final class RestingConnectionTest {
     }
 
     @Test
+    void pingsThatComeInPairsDoNotAddUpOverManyRests() {
+        open(SLOT + RESTS);
+
+        for (int i = 0; i < 2 * HubConnection.MAX_QUESTIONS; i++) {
+            writesIn(25, true);
+            send(Http2FrameTypes.PING, 0, PING);
+            send(Http2FrameTypes.PING, 0, PING);
+        }
+
+        assertThat(channel.isOpen()).isTrue();
+    }
+
+    @Test
     void aBackendOfAnOlderVersionGetsAPingEverySecond() {
         open(SLOT);
 

@@ -5,6 +5,7 @@ import io.scrimplb.app.feature.peers.PauseDetector;
 import io.scrimplb.app.feature.peers.Peers;
 import io.scrimplb.app.feature.peers.Roster;
 import io.scrimplb.app.feature.peers.Topic;
+import io.scrimplb.app.process.StartException;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.app.store.ConfigStore;
@@ -85,7 +86,7 @@ public final class EmbeddedStore implements ConfigStore {
 
     /** Reads the configuration from disk. Edits wait for the first view. */
     @Override
-    public void open(FeatureContext context) {
+    public void open(FeatureContext context) throws StartException {
         try {
             documents.table().load();
         } catch (IOException e) {

@@ -83,6 +83,11 @@ final class DatabaseDocuments implements PeerExchange.Store {
         return failure;
     }
 
+    /** Why the documents of the last read do not fit into the memory; empty if they do. */
+    Optional<String> tooLarge() {
+        return unfit.values().stream().findAny();
+    }
+
     boolean isPushBroken() {
         return follower.isPushBroken();
     }

@@ -9,6 +9,7 @@ import io.scrimplb.app.feature.peers.Peers;
 import io.scrimplb.app.feature.peers.Replication;
 import io.scrimplb.app.feature.peers.Roster;
 import io.scrimplb.app.feature.peers.Topic;
+import io.scrimplb.app.process.StartException;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.app.store.ConfigStore;
@@ -122,12 +123,21 @@ public final class PostgresStore implements ConfigStore {
     /**
      * Reads the last good copy and then the database. Does not fail without the database, but may wait for it: 3 s if there is a copy,
      * else 30 s.
+     *
+     * @throws StartException if the only documents that it finds do not fit into the memory
      */
     @Override
-    public void open(FeatureContext context) {
-        Optional<Mirror> saved = copy.read().filter(mirror -> mirror.tooLarge().isEmpty());
+    public void open(FeatureContext context) throws StartException {
+        Optional<Mirror> saved = copy.read();
+        Optional<String> copyTooLarge = saved.flatMap(Mirror::tooLarge);
+        saved = saved.filter(mirror -> copyTooLarge.isEmpty());
         restored = saved.isPresent();
         documents.start(saved.orElse(Mirror.EMPTY), restored ? START_WITH_COPY : START_WITHOUT_COPY);
+        Optional<String> tooLarge = documents.tooLarge().or(() -> copyTooLarge);
+        if (!hasCopy() && tooLarge.isPresent()) {
+            // Other applications would be served without the filters that the documents give them.
+            throw new StartException(StartException.Kind.FAILED, "the database: " + tooLarge.get());
+        }
         update();
         ConfigStore.super.open(context);
         Metrics metrics = context.metrics();

@@ -1,6 +1,7 @@
 package io.scrimplb.app.store.embedded;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.feature.FeatureContext;
@@ -58,7 +59,7 @@ final class EmbeddedStoreTest {
 
     private EmbeddedStore start(String name) {
         EmbeddedStore store = create(name);
-        store.open(new FeatureContext());
+        assertThatNoException().isThrownBy(() -> store.open(new FeatureContext()));
         store.start();
         return store;
     }
@@ -90,7 +91,7 @@ final class EmbeddedStoreTest {
         EmbeddedStore store = create("lb-a");
 
         store.listen(configuration -> calls.add(configuration.contents("applications")));
-        store.open(new FeatureContext());
+        assertThatNoException().isThrownBy(() -> store.open(new FeatureContext()));
 
         assertThat(calls).containsExactly(Map.of("blog", "{}"));
     }
