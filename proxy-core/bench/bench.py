@@ -307,7 +307,7 @@ def _version(peer: Peer) -> str:
     except subprocess.TimeoutExpired:
         return "unknown"  # no reason to lose the figures
     lines = (result.stdout + result.stderr).strip().splitlines()
-    return lines[0] if lines else "unknown"
+    return " ".join(lines[0].split()) if lines else "unknown"
 
 
 def refuse_missing(plan: Plan) -> None:

@@ -35,4 +35,4 @@ def svg(summary: Summary, peers: list[str]) -> str:
             parts.append(f'<text x="{left - 6}" y="{y}" text-anchor="end">{escape(title(peer))}</text>')
             parts.append(f'<rect x="{left}" y="{y - 11}" width="{length:.1f}" height="13" fill="{color}"/>')
             parts.append(f'<text x="{left + length + 5:.1f}" y="{y}">{ratio:.2f}</text>')
-    return "\n".join([*parts, "</svg>", ""])
+    return "\n".join([*parts, "</svg>"])

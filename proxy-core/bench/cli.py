@@ -6,36 +6,48 @@ import os
 import signal
 import sys
 import tempfile
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
+from typing import TypeVar
 
 import auth
+import chart
 import first_seconds
 import growth
 import idle
 import machine
+import memory
 import syscalls
 import tools
 import tunnel
 from bench import FURTHER_ROUNDS_SECONDS, Bench, Plan, refuse_missing, time_limit_seconds
 from failure import Failure
 from peers import OTHERS, Peer, Scrimp
-from report import report
-from scenarios import ALL, BY_NAME, QUICK, Scenario
+from report import overview, report
+from scenarios import ALL, BY_NAME, HEADLINE, QUICK, Scenario
 from sizes import SizePlan
 from sizes import measure as measure_sizes
 from summary import Summary
 
+_T = TypeVar("_T")
 _JAR = Path(__file__).resolve().parents[2] / "app" / "target" / "scrimp-proxy.jar"
+
+# Commands that print one table for all jars.
+_TABLES = {
+    "tunnel": ("what a tunnel carries, compared to a direct way with TLS", tunnel.table),
+    "idle": ("CPU time and traffic of idle processes; needs root", idle.table),
+    "memory": ("memory of idle processes, and its peak under load; needs root", memory.table),
+    "growth": ("what one change costs, with 100 and with 10,000 applications; needs root", growth.table),
+    "members": ("what clients see when a backend of 100 members dies; needs root", idle.members_table),
+}
 
 
 def main(arguments: list[str]) -> int:
     for signal_ in (signal.SIGTERM, signal.SIGHUP, signal.SIGALRM, signal.SIGINT):
         signal.signal(signal_, _end)
-    # The command for everything is the one without a word.
-    commands = ("measure", "report", "syscalls", "sizes", "first-seconds", "small", "idle", "auth", "growth", "tunnel")
-    if not arguments or arguments[0] not in (*commands, "-h", "--help"):
+    # The usual command needs no word.
+    if not arguments or (arguments[0].startswith("-") and arguments[0] not in ("-h", "--help")):
         arguments = ["measure", *arguments]
     options = _parser().parse_args(arguments)
     try:
@@ -57,7 +69,7 @@ def _end(number: int, _frame: object) -> None:
 
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="run", description="Compares Scrimp LB with other proxies on this machine.")
-    commands = parser.add_subparsers(required=True, metavar="{measure,report,syscalls,sizes,first-seconds,small,idle,auth,growth,tunnel}")
+    commands = parser.add_subparsers(required=True, metavar="COMMAND")
 
     measure = commands.add_parser("measure", help="measure and print the tables (the default)")
     measure.set_defaults(command=_measure)
@@ -98,15 +110,20 @@ def _parser() -> argparse.ArgumentParser:
         if _first_seconds in tables:
             _add_first_seconds(installed)
 
-    quiet = commands.add_parser("idle", help="CPU time and traffic while idle, and faults among 100 members; needs root")
-    quiet.set_defaults(command=_idle)
-    _add_programs(quiet)
-    quiet.add_argument("--only", choices=("cost", "members"), help="one of the two tables")
+    for name, (text, table) in _TABLES.items():
+        one = commands.add_parser(name, help=text)
+        one.set_defaults(command=_table, table=table)
+        _add_jars(one)
 
-    changes = commands.add_parser("growth", help="what one change costs, with 100 and with 10,000 applications")
-    changes.set_defaults(command=_growth)
-    _add_programs(changes)
-    changes.add_argument("--rounds", type=_positive, default=3, help="changes of each kind (default %(default)s)")
+    everything = commands.add_parser("all", help=f"the headline with 128m and 256m, then {', '.join(_TABLES)}")
+    everything.set_defaults(command=_all)
+    _add_programs(everything)
+    everything.add_argument("--out", default="results.json", help="file for the figures of speed (default %(default)s)")
+
+    drawing = commands.add_parser("chart", help="print an earlier measurement as SVG")
+    drawing.set_defaults(command=_chart)
+    drawing.add_argument("files", nargs="+", help="results.json of one or several runs")
+    drawing.add_argument("--peers", help="those to show (default all)")
 
     logins = commands.add_parser("auth", help="what passwords cost, and what wrong ones do to other applications")
     logins.set_defaults(command=_auth, java_options="", memory="256m")
@@ -114,9 +131,6 @@ def _parser() -> argparse.ArgumentParser:
     logins.add_argument("--rounds", type=_positive, default=7, help="of each kind (default %(default)s)")
     logins.add_argument("--warmup", type=_positive, default=40, help="seconds of load before (default %(default)s)")
 
-    tunnels = commands.add_parser("tunnel", help="what a tunnel carries, compared to a direct way with TLS")
-    tunnels.set_defaults(command=_tunnel)
-    _add_programs(tunnels)
     return parser
 
 
@@ -137,7 +151,7 @@ def _add_common(parser: argparse.ArgumentParser, seconds: str, warm_up: str, lat
     _add_programs(parser)
     parser.add_argument("--java-options", default="", help="of the JVM, after those that jvm-options prints")
     parser.add_argument("--memory", default="128m", help="limits.memory; several are compared (default %(default)s)")
-    parser.add_argument("--scenarios", help=f"of {','.join(BY_NAME)} (default all, quick {','.join(QUICK)})")
+    parser.add_argument("--scenarios", help=f"headline, or some of {','.join(BY_NAME)} (default all)")
     parser.add_argument("--duration", type=_positive, help=f"seconds of a run ({seconds})")
     parser.add_argument("--warmup", type=int, help=f"seconds of load before it ({warm_up})")
     parser.add_argument("--later-warmup", type=int, help=f"the same in each further scenario ({later})")
@@ -145,12 +159,16 @@ def _add_common(parser: argparse.ArgumentParser, seconds: str, warm_up: str, lat
 
 def _add_programs(parser: argparse.ArgumentParser) -> None:
     parser.add_argument("--peers", default=",".join(OTHERS), help="to compare with (default %(default)s)")
+    _add_jars(parser)
+    parser.add_argument("--proxy-cpu", type=int, help="CPU of the proxy under test (default: the second)")
+    parser.add_argument("--load-cpu", type=int, help="CPU of load and origin (default: the first)")
+
+
+def _add_jars(parser: argparse.ArgumentParser) -> None:
     parser.add_argument(
         "--jar", action="append", metavar="[NAME=]FILE", help="what is measured; several are compared (default: built)"
     )
     parser.add_argument("--java", help="the Java to run it with (default: JAVA_HOME, else the path)")
-    parser.add_argument("--proxy-cpu", type=int, help="CPU of the proxy under test (default: the second)")
-    parser.add_argument("--load-cpu", type=int, help="CPU of load and origin (default: the first)")
 
 
 def _positive(text: str) -> int:
@@ -211,6 +229,7 @@ def _jars(options: argparse.Namespace) -> list[tuple[str, Path]]:
 def _scenarios(names: str | None) -> list[Scenario]:
     if names in (None, "all"):
         return ALL
+    names = ",".join(HEADLINE) if names == "headline" else names
     unknown = set(names.split(",")) - set(BY_NAME)
     if unknown:
         raise Failure(f"--scenarios: {', '.join(sorted(unknown))} is none of {', '.join(BY_NAME)}")
@@ -222,9 +241,50 @@ def _say(line: str) -> None:
 
 
 def _measure(options: argparse.Namespace) -> None:
-    plan = _plan(options)
+    document = _compare(_plan(options), Path(options.out))
+    _say(f"\n{report([document])}\nAll figures are in {options.out}.")
+
+
+def _all(options: argparse.Namespace) -> None:
+    """A part that fails does not cost the others."""
+    java, jars = tools.java(options.java), dict(_jars(options))
+    # The quick compiler is done within seconds.
+    limits = {"128m": 3, "256m": 25}
+    ours = [
+        Scrimp(f"{name}-{limit}", jar, java, "", seconds, memory=limit)
+        for limit, seconds in limits.items()
+        for name, jar in jars.items()
+    ]
+    plan = Plan(
+        peers=[*_others(options.peers), *ours],
+        scenarios=_scenarios("headline"),
+        rounds=5,
+        half_rounds=0,
+        seconds=1,
+        later_warmup_seconds=12,
+        repeat_disturbed=False,
+        until_ratio=None,
+        cpus=machine.choose_cpus(options.proxy_cpu, options.load_cpu),
+    )
+    parts = {"speed": lambda *unused: overview([_compare(plan, Path(options.out))])}
+    failed = []
+    for name, table in (parts | {name: table for name, (_, table) in _TABLES.items()}).items():
+        try:
+            _say(f"\n## {name}\n\n{table(java, jars, _say)}\n")
+        except Failure as failure:
+            failed.append(f"{name}: {failure}")
+        finally:
+            signal.alarm(0)
+    if failed:
+        raise Failure("; ".join(failed))
+
+
+def _table(options: argparse.Namespace) -> None:
+    _say(options.table(tools.java(options.java), dict(_jars(options)), _say))
+
+
+def _compare(plan: Plan, out: Path) -> dict:
     refuse_missing(plan)
-    out = Path(options.out)
     if not os.access(out.parent, os.W_OK):
         raise Failure(f"--out: {out.parent} is not a directory that may be written")
     _say(f"{', '.join(peer.name for peer in plan.peers)}: about {plan.estimate_seconds() / 60:.1f} minutes")
@@ -240,15 +300,26 @@ def _measure(options: argparse.Namespace) -> None:
                 partial = out.with_name(out.name + ".partial")
                 partial.write_text(json.dumps(document, indent=1) + "\n")
                 partial.replace(out)
-    _say(f"\n{report([document])}\nAll figures are in {out}.")
+    return document
 
 
 def _report(options: argparse.Namespace) -> None:
+    _say(_from_files(options.files, report))
+
+
+def _chart(options: argparse.Namespace) -> None:
+    summary = _from_files(options.files, Summary)
+    if "nginx" not in summary.peers:
+        raise Failure("the chart compares with nginx, which was not measured")
+    _say(chart.svg(summary, options.peers.split(",") if options.peers else summary.peers))
+
+
+def _from_files(files: list[str], make: Callable[[list[dict]], _T]) -> _T:
     try:
-        documents = [json.loads(Path(file).read_text()) for file in options.files]
+        documents = [json.loads(Path(file).read_text()) for file in files]
         if not any(document["runs"] for document in documents):
-            raise Failure("nothing was measured in " + ", ".join(options.files))
-        _say(report(documents))
+            raise Failure("nothing was measured in " + ", ".join(files))
+        return make(documents)
     except (OSError, ValueError, KeyError) as problem:
         raise Failure(f"not a file that a measurement wrote: {problem}") from problem
 
@@ -283,23 +354,10 @@ def _first_seconds(options: argparse.Namespace, peers: list[Peer], cpus: machine
     first_seconds.measure(first_seconds.StartPlan(peers, options.starts, options.rate, ends, options.unready, cpus), _say)
 
 
-def _idle(options: argparse.Namespace) -> None:
-    for name, table in (("cost", idle.table), ("members", idle.members_table)):
-        if options.only in (None, name):
-            _say(table(tools.java(options.java), dict(_jars(options)), _say))
-
-def _growth(options: argparse.Namespace) -> None:
-    _say(growth.table(tools.java(options.java), dict(_jars(options)), _say, options.rounds))
-
-
 def _auth(options: argparse.Namespace) -> None:
     cpus = machine.choose_cpus(options.proxy_cpu, options.load_cpu)
     for peer in _ours(options, options.warmup):
         auth.measure(peer, options.rounds, cpus, _say)
-
-
-def _tunnel(options: argparse.Namespace) -> None:
-    _say(tunnel.table(tools.java(options.java), dict(_jars(options)), _say))
 
 
 def _syscalls(options: argparse.Namespace) -> None:

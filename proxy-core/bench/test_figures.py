@@ -7,7 +7,9 @@ import time
 import unittest
 import zlib
 from pathlib import Path
+from xml.etree import ElementTree
 
+import chart
 import syscalls
 import tools
 from bench import FURTHER_ROUNDS_SECONDS, Plan, calmer, rounds, uncompressed
@@ -31,6 +33,7 @@ def run(peer: str, round_: int, cpu_us: float, disturbed: bool = False, rate: fl
 
 def document(*runs: dict) -> dict:
     options = {"seconds": 2, "warm-up": {"nginx": 1, "scrimp": 60}, "CPU of the proxy": 1, "CPU of load and origin": 0}
+    options["memory"] = {"scrimp": "128m"}
     machine = {"cpu": "2 × test", "kernel": "Linux", "congestion control": "cubic"}
     return {"machine": machine, "versions": {"nginx": "1"}, "options": options, "runs": list(runs)}
 
@@ -144,9 +147,18 @@ class Rounds(unittest.TestCase):
 class Report(unittest.TestCase):
     def test_says_whether_a_goal_is_met(self):
         text = report([document(run("nginx", 1, 10), run("scrimp", 1, 9))])
-        self.assertIn("| small: CPU a request at most 0.90 of nginx's | 0.90 [0.90–0.90] | met |", text)
-        text = report([document(run("nginx", 1, 10), run("scrimp", 1, 9.2))])
-        self.assertIn("| small: CPU a request at most 0.90 of nginx's | 0.92 [0.92–0.92] | missed |", text)
+        self.assertIn("| small: CPU a request at most 1.00 of nginx's | 0.90 [0.90–0.90] | met |", text)
+        text = report([document(run("nginx", 1, 10), run("scrimp", 1, 10.2))])
+        self.assertIn("| small: CPU a request at most 1.00 of nginx's | 1.02 [1.02–1.02] | missed |", text)
+        self.assertNotIn("at most 0.85", text, "that is the goal for 256m")
+
+    def test_is_drawn_with_the_cheapest_proxy_first_and_bars_to_scale(self):
+        summary = Summary([document(run("caddy", 1, 40), run("nginx", 1, 10), run("scrimp", 1, 20))])
+        parts = ElementTree.fromstring(chart.svg(summary, summary.peers))
+        texts = [part.text for part in parts if part.text]
+        self.assertEqual(texts[2:], ["nginx", "1.00", "Scrimp LB", "2.00", "Caddy", "4.00"])
+        widths = [float(part.get("width")) for part in parts if part.tag.endswith("rect")][1:]
+        self.assertEqual([width / widths[0] for width in widths], [1, 2, 4])
 
     def test_has_no_latency_at_a_rate_that_is_too_much_for_a_peer(self):
         runs = [run(peer, 1, 10) for peer in ("nginx", "scrimp")]
