@@ -75,6 +75,7 @@ abstract class TunnelConnection {
 
     private int ticks;
     private int silentTicks;
+    private volatile boolean doubtful;
     private boolean resting;
     private Future<?> timer;
 
@@ -128,9 +129,9 @@ abstract class TunnelConnection {
     /** The other side stops soon. */
     abstract void goneAway();
 
-    /** Whether nothing has arrived for so long that the connection may be broken. */
+    /** Whether nothing has arrived for so long that the connection may be broken. Any thread. */
     final boolean isDoubtful() {
-        return silentTicks >= DOUBTFUL_TICKS;
+        return doubtful;
     }
 
     /** Shortest time for a ping; 0 before the first one. The shortest, since the others include queues that a wider window only fills. */
@@ -220,7 +221,8 @@ abstract class TunnelConnection {
     void tick() {
         recentBytes = resting ? 0 : recentBytes / 2;
         ticks++;
-        if (++silentTicks >= DEAD_TICKS || (writer.pingWaits() && ticks - pingedAtTicks >= UNREAD_TICKS)) {
+        doubtful = ++silentTicks >= DOUBTFUL_TICKS;
+        if (silentTicks >= DEAD_TICKS || (writer.pingWaits() && ticks - pingedAtTicks >= UNREAD_TICKS)) {
             cut();
         } else if (!resting && (ticks % pingTicks == 0 || silentTicks == QUIET_TICKS)) {
             pingUnlessOneWaits();
@@ -342,6 +344,7 @@ abstract class TunnelConnection {
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) throws Http2Exception {
             silentTicks = 0;
+            doubtful = false;
             ByteBuf bytes = (ByteBuf) message;
             try {
                 reader.read(ctx, bytes);

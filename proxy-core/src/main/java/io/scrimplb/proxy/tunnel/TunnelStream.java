@@ -36,9 +36,10 @@ final class TunnelStream {
 
     // ---- what the channel asks for, on its own thread
 
-    /** Whether it got a connection without waiting for one, so that the endpoint had all the time to answer. */
+    /** Whether it got a working connection without waiting for one, so that the endpoint had all the time to answer. */
     boolean hasBegunAtOnce() {
-        return wire != null && !waited;
+        WireStream at = wire;
+        return at != null && !waited && !at.connection.isDoubtful();
     }
 
     /** Sends buffers, and takes ownership of them. */

@@ -58,6 +58,21 @@ final class RestingConnectionTest {
     }
 
     @Test
+    void aStreamOnAConnectionThatBrokeDuringItsRestBlamesTheTunnelAndNotTheEndpoint() {
+        open(SLOT + RESTS);
+        writesIn(5, true);
+        TunnelStream stream = new TunnelStream(null, channel.eventLoop());
+        stream.begin(connection.add(1));
+
+        writesIn(3, false);
+        assertThat(stream.hasBegunAtOnce()).isFalse();
+
+        send(Http2FrameTypes.PING, 1, PING);
+        assertThat(stream.hasBegunAtOnce()).isTrue();
+        stream.leave();
+    }
+
+    @Test
     void aConnectionThatBreaksDuringItsRestIsClosedWithinAMinute() {
         open(SLOT + RESTS);
 
