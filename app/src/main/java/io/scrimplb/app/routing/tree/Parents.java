@@ -346,6 +346,7 @@ public final class Parents implements Feature {
             connectTunnels();
             drains.viewChanged(view);
             problems.viewChanged(view);
+            Optional.ofNullable(addressWatcher).ifPresent(AddressWatcher::checkSoon);
         }
 
         @Override
