@@ -32,6 +32,9 @@ final class AgentConnection extends TunnelConnection {
     /** Some routers forget a connection after 30 s of silence. */
     private static final long REST_MILLIS = 25_000;
 
+    /** The first connection of a tunnel finds a fault for all, while a request still waits. The load balancer cannot report one. */
+    private static final long FIRST_SLOT_REST_MILLIS = 3_000;
+
     /** For each address of an application. */
     private static final Duration CONNECT = Duration.ofSeconds(3);
 
@@ -41,6 +44,7 @@ final class AgentConnection extends TunnelConnection {
     private final BooleanSupplier full;
     private final Supplier<AgentFlows> flows;
     private final Runnable changed;
+    private final long restMillis;
     private int lastId;
     private boolean goneAway;
 
@@ -65,6 +69,7 @@ final class AgentConnection extends TunnelConnection {
         this.full = full;
         this.flows = flows;
         this.changed = changed;
+        this.restMillis = slot % SLOTS == 0 ? FIRST_SLOT_REST_MILLIS : REST_MILLIS;
     }
 
     private static Http2Settings settingsOf(int slot) {
@@ -84,7 +89,7 @@ final class AgentConnection extends TunnelConnection {
 
     @Override
     long restMillis() {
-        return REST_MILLIS;
+        return restMillis;
     }
 
     @Override

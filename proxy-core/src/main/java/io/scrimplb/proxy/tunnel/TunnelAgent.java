@@ -98,7 +98,7 @@ public final class TunnelAgent implements AutoCloseable {
 
     /**
      * Sets the load balancers to connect to. Connections to others stay until these close them. Call it also when the network may have failed:
-     * unused connections get a ping only every 25 s, and at this call. Returns at once.
+     * unused connections get a ping at this call. Returns at once.
      */
     public void follow(Set<InetSocketAddress> loadBalancers) {
         Set<InetSocketAddress> wanted = Set.copyOf(loadBalancers);

@@ -5,13 +5,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.codec.http2.Http2CodecUtil;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import io.scrimplb.proxy.transport.EventLoops;
+import io.scrimplb.proxy.transport.SocketApi;
 import java.util.HexFormat;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The pings of a load balancer on a connection without streams. */
+/** The pings on a connection without streams. */
 final class RestingConnectionTest {
     private static final String SLOT = "f5c000000000";
     private static final String RESTS = "f5c800000001";
@@ -79,6 +82,23 @@ final class RestingConnectionTest {
         writesIn(60, false);
 
         assertThat(channel.isOpen()).isFalse();
+    }
+
+    @Test
+    void aBackendNoticesWithinSixSecondsThatItsFirstConnectionHasBroken() {
+        try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {
+            channel.freezeTime();
+            var first = new AgentConnection(
+                    channel, 0, loops, () -> null, new StreamWindow.Budget(0), to -> null, () -> false, () -> {});
+            channel.writeInbound(Http2CodecUtil.connectionPrefaceBuf());
+            send(Http2FrameTypes.SETTINGS, 0, "");
+            writesIn(10, true);
+            assertThat(first.isGood()).isTrue();
+
+            writesIn(6, false);
+
+            assertThat(first.isDoubtful()).isTrue();
+        }
     }
 
     private void open(String settings) {
