@@ -31,6 +31,7 @@ def run(peer: str, round_: int, cpu_us: float, disturbed: bool = False, rate: fl
 
 def document(*runs: dict) -> dict:
     options = {"seconds": 2, "warm-up": {"nginx": 1, "scrimp": 60}, "CPU of the proxy": 1, "CPU of load and origin": 0}
+    options["memory"] = {"scrimp": "256m"}
     machine = {"cpu": "2 × test", "kernel": "Linux", "congestion control": "cubic"}
     return {"machine": machine, "versions": {"nginx": "1"}, "options": options, "runs": list(runs)}
 
@@ -143,10 +144,11 @@ class Rounds(unittest.TestCase):
 
 class Report(unittest.TestCase):
     def test_says_whether_a_goal_is_met(self):
-        text = report([document(run("nginx", 1, 10), run("scrimp", 1, 9))])
-        self.assertIn("| small: CPU a request at most 0.90 of nginx's | 0.90 [0.90–0.90] | met |", text)
+        text = report([document(run("nginx", 1, 10), run("scrimp", 1, 8))])
+        self.assertIn("| small: CPU a request at most 0.85 of nginx's | 0.80 [0.80–0.80] | met |", text)
+        self.assertNotIn("at most 1.00", text)  # the goal for 128m
         text = report([document(run("nginx", 1, 10), run("scrimp", 1, 9.2))])
-        self.assertIn("| small: CPU a request at most 0.90 of nginx's | 0.92 [0.92–0.92] | missed |", text)
+        self.assertIn("| small: CPU a request at most 0.85 of nginx's | 0.92 [0.92–0.92] | missed |", text)
 
     def test_has_no_latency_at_a_rate_that_is_too_much_for_a_peer(self):
         runs = [run(peer, 1, 10) for peer in ("nginx", "scrimp")]
