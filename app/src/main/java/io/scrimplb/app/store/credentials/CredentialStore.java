@@ -31,8 +31,11 @@ public final class CredentialStore implements Feature {
     /** Between two comparisons with the other load balancers, which repair a loss. */
     static final Duration COMPARE = Duration.ofSeconds(20);
 
-    /** The same while this load balancer catches up. After {@link #COMPARE} without an answer, it serves what it has. */
+    /** The same while this load balancer catches up. */
     private static final Duration RETRY = Duration.ofMillis(250);
+
+    /** After so long without an answer, it serves what it has. Clients wait meanwhile. */
+    private static final Duration CATCH_UP_LIMIT = Duration.ofSeconds(5);
 
     /** In place of a digest, it ends the answer to one. */
     private static final String ANSWERED = "";
@@ -87,7 +90,7 @@ public final class CredentialStore implements Feature {
                 attempts.set(0);
             } else if (!view.joined().isEmpty()) {
                 if (first || !context.isCaughtUp()) {
-                    attempts.set(COMPARE.dividedBy(RETRY));
+                    attempts.set(CATCH_UP_LIMIT.dividedBy(RETRY));
                 }
                 worker.execute(this::compare);
             }

@@ -171,11 +171,11 @@ class EnrollmentTest {
     }
 
     @Test
-    void aLoadBalancerThatGetsNoAnswerServesWhatItHas() {
+    void aLoadBalancerThatGetsNoAnswerServesWhatItHasAfterFiveSeconds() {
         network.lose(message -> true);
         Balancer late = new Balancer("late");
 
-        worker.advance(CredentialStore.COMPARE);
+        worker.advance(Duration.ofSeconds(5));
 
         assertThat(late.context.isCaughtUp()).isTrue();
         late.files.close();
