@@ -36,10 +36,10 @@ class Summary:
         self.peers = list(dict.fromkeys(run["peer"] for run in self._runs))
 
     def runs(self, scenario: Scenario, peer: str, half: bool = False) -> dict[tuple[int, int], dict]:
-        """The rounds by their number: those that nobody disturbed, or all when there is no such."""
+        """The rounds by their number: those that nobody disturbed, or all when those are fewer than half."""
         mine = {run["round"]: run for run in self._all_runs(scenario, peer, half)}
         calm = {round_: run for round_, run in mine.items() if not run["disturbed"]}
-        return calm or mine
+        return calm if 2 * len(calm) >= len(mine) else mine
 
     def _all_runs(self, scenario: Scenario, peer: str, half: bool) -> list[dict]:
         return [

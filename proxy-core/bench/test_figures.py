@@ -72,6 +72,10 @@ class Ratios(unittest.TestCase):
         self.assertAlmostEqual(summary.ratio(self.small, "scrimp", "nginx", "cpu_us").median, 0.9)
         self.assertEqual(summary.disturbed(), (2, 2))
 
+    def test_do_not_rest_on_a_few_calm_rounds(self):
+        runs = [run("scrimp", 1, 5), run("scrimp", 2, 9, disturbed=True), run("scrimp", 3, 10, disturbed=True)]
+        self.assertEqual(Summary([document(*runs)]).median(self.small, "scrimp", "cpu_us"), 9)
+
     def test_use_the_median_of_the_other_where_no_round_of_both_was_calm(self):
         runs = [run("nginx", 1, 10), run("nginx", 2, 40, disturbed=True)]
         runs += [run("scrimp", 1, 40, disturbed=True), run("scrimp", 2, 8)]
