@@ -189,7 +189,7 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], settle_s
         [f"One process with {_APPLICATIONS} applications and HTTPS, idle", "90"],
         ["Its peak as a site (`site`)", "128"],
         [f"Its peak with {_IDLE_CONNECTIONS:,} idle clients, {_SLOW_DOWNLOADS:,} stalled downloads and an HTTP/2 flood", "128"],
-        ["The same in a container of 128 MB, which must not end it", "128"],
+        ["The same in a container of 128 MB, which must not end it (shared libraries count elsewhere)", ""],
     ]
     with ExitStack() as stack:
         measurement = _Measurement(stack, java, settle_seconds)
