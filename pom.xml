@@ -4,7 +4,7 @@
 
   <groupId>io.scrimplb</groupId>
   <artifactId>scrimp-parent</artifactId>
-  <version>0.1.0</version>
+  <version>1.0.0</version>
   <packaging>pom</packaging>
   <name>Scrimp LB</name>
   <description>A load balancer in one jar: backends announce themselves, Netty forwards</description>

@@ -5,7 +5,7 @@
   <parent>
     <groupId>io.scrimplb</groupId>
     <artifactId>scrimp-parent</artifactId>
-    <version>0.1.0</version>
+    <version>1.0.0</version>
   </parent>
 
   <artifactId>scrimp-membership</artifactId>

@@ -12,7 +12,7 @@
  *   <li>Add the factory's name to {@code META-INF/services/io.scrimplb.seed.SeedProviderFactory}.
  *   <li>Describe its keys in {@code io.scrimplb.app.config.ProviderSchema}, which checks the configuration and writes its
  *       reference page. {@code ProviderSchemaTest} fails until both know the same keys.
- *   <li>Add it to the table of providers in {@code app/docs/getting-started.md}.
+ *   <li>Add it to the table of providers in {@code app/docs/getting-started/more-machines.md}.
  * </ol>
  */
 @NullMarked

@@ -48,7 +48,7 @@ final class ApplicationSchema {
                     "protocol",
                     PROTOCOL_NAME,
                     "Protocol that the application speaks. h2c is HTTP/2 in clear text. tls passes TLS connections"
-                            + " on without decrypting them. For udp, see [UDP](udp.md).")
+                            + " on without decrypting them. For udp, see [UDP](../how-to/udp.md).")
             .defaultsTo("http");
     static final Key<List<String>> DOMAINS = Key.of(
                     "domains",
@@ -63,7 +63,7 @@ final class ApplicationSchema {
     static final Key<String> VERSION = Key.of(
             "version",
             ScalarTypes.VERSION,
-            "Version of the application, such as 1.4.2. One that is not compatible with the version that serves has to wait. See [Versions](versions.md).");
+            "Version of the application, such as 1.4.2. One that is not compatible with the version that serves has to wait. See [Versions](../how-to/versions.md).");
     static final Key<Integer> WEIGHT = Key.of(
                     "weight",
                     ScalarTypes.integer(0, 1000),

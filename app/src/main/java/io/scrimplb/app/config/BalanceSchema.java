@@ -64,7 +64,7 @@ final class BalanceSchema {
     static final Key<Values> BALANCE = Key.of(
                     "balance",
                     ObjectType.withShorthand(POLICY, HASH, COSTS),
-                    "How the load balancer picks an endpoint. See [Balancing](balancing.md).")
+                    "How the load balancer picks an endpoint. See [Balancing](../concepts/balancing.md).")
             .defaultsTo("p2c");
     static final Key<Boolean> STICKY = Key.of(
                     "sticky",

@@ -58,7 +58,7 @@ public record DockerConfig(Optional<SocketAddress> socket, Set<Labels> labels) {
     static final Key<Values> DOCKER = Key.of(
             NAME,
             ObjectType.withShorthand(ENABLED, SOCKET, LABELS),
-            "Announces the containers of Docker or Podman by their labels. Only a backend does, never a load balancer. Off by default. See [Containers](containers.md).");
+            "Announces the containers of Docker or Podman by their labels. Only a backend does, never a load balancer. Off by default. See [Containers](../how-to/docker.md).");
 
     public DockerConfig {
         labels = Set.copyOf(labels);

@@ -81,7 +81,7 @@ final class LocalTargetSchema {
     static final Key<Values> FILES = Key.of(
             "files",
             ObjectType.withShorthand(DIR, INDEX, FALLBACK, LISTING, PHP),
-            "Serves a directory of this machine, in place of a port. See [Files, PHP and Unix sockets](files.md).");
+            "Serves a directory of this machine, in place of a port. See [Files, PHP and Unix sockets](../how-to/static-files.md).");
     static final Key<List<SocketAddress>> ADDRESS = Key.of(
             "address",
             new ListType<>("addresses", SOCKET_OR_HOST),

@@ -102,7 +102,7 @@ final class RolloutSchema {
     static final Key<Values> ROLLOUT = Key.of(
             "rollout",
             ObjectType.optional(GATE, PREFER, CANARY, CANARY_KEY, PIN, AUTOMATIC),
-            "How a new version gets requests. See [Versions](versions.md).");
+            "How a new version gets requests. See [Versions](../how-to/versions.md).");
 
     static final Key<Values> OWN_ROLLOUT = ROLLOUT.inherited();
 

@@ -160,7 +160,7 @@ final class ScrimpSchema {
                     TUNNEL,
                     BACKEND_TIMEOUTS,
                     APPLICATIONS),
-            "The applications of this machine. A backend announces them; a load balancer [serves them itself](one-machine.md).");
+            "The applications of this machine. A backend announces them; a load balancer [serves them itself](../how-to/applications.md).");
 
     static final ObjectType ROOT = ObjectType.implied(
             LB,

@@ -30,7 +30,7 @@ final class TimeoutSchema {
                     "tunnel-idle",
                     LONG_TIMEOUT,
                     "Time that a WebSocket or TCP connection may be idle in both directions, or that an application may"
-                            + " pause within a response. In an application with protocol udp, the idle time of a [flow](udp.md#flows).")
+                            + " pause within a response. In an application with protocol udp, the idle time of a [flow](../how-to/udp.md#flows).")
             .defaultsTo("1h");
     static final Key<Duration> TENANT_MAXIMUM = Key.of(
                     "tenant-maximum",

@@ -9,7 +9,7 @@
  * </ol>
  *
  * <p>Command line, environment variable, {@code config show} and error messages then know the key. Copy the new text of
- * {@code docs/configuration.md} from the failing {@code ConfigReferenceTest}. Rules that concern several keys are in
+ * {@code docs/reference/configuration.md} from the failing {@code ConfigReferenceTest}. Rules that concern several keys are in
  * {@code ConfigChecks}; {@code ConfigWarnings} warns about valid but doubtful values.
  *
  * <p>{@link ConfigLoader} loads the configuration. {@link ApplicationDirectoryWatcher} watches the directory with the

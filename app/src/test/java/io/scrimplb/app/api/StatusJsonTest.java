@@ -121,7 +121,7 @@ class StatusJsonTest {
         names(written(), fields);
 
         assertThat(fields).contains("forgotten-at", "not-after", "problem", "ports", "suspected", "ejected", "waiting");
-        assertThat(Files.readString(Path.of("docs", "status.md")))
+        assertThat(Files.readString(Path.of("docs/reference/status.md")))
                 .contains(fields.stream().map(field -> "`" + field + "`").toList());
     }
 

@@ -12,7 +12,7 @@ final class ConfigReferenceTest {
     @Test
     void theReferencePageIsUpToDate() throws IOException {
         // If this fails, copy the expected text of the assertion to the page.
-        assertThat(Files.readString(Path.of("docs", "configuration.md"))).isEqualTo(ConfigReference.markdown());
+        assertThat(Files.readString(Path.of("docs/reference/configuration.md"))).isEqualTo(ConfigReference.markdown());
     }
 
     @Test

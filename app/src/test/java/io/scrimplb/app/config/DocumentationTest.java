@@ -33,7 +33,7 @@ import org.yaml.snakeyaml.Yaml;
 final class DocumentationTest {
     private static final Path TOP = Path.of("..").toAbsolutePath().normalize();
     private static final Path DOCS = TOP.resolve("app/docs");
-    private static final Path TROUBLESHOOTING = DOCS.resolve("troubleshooting.md");
+    private static final Path TROUBLESHOOTING = DOCS.resolve("how-to/troubleshooting.md");
 
     private static final Pattern LINK = Pattern.compile("]\\(([^)\\s]+)\\)");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
@@ -53,7 +53,8 @@ final class DocumentationTest {
 
     static List<Path> pages() throws IOException {
         List<Path> pages = new ArrayList<>();
-        for (String directory : List.of("", "app/docs", "app/docker", "proxy-core/bench", "membership/bench")) {
+        pages.addAll(files(DOCS, Integer.MAX_VALUE, ".md"));
+        for (String directory : List.of("", "app/docker", "proxy-core/bench", "membership/bench")) {
             pages.addAll(files(TOP.resolve(directory), 1, ".md"));
         }
         return pages;
@@ -170,7 +171,7 @@ final class DocumentationTest {
         String table = found(
                         Pattern.compile(
                                 "(?s)\\| `io\\.scrimplb\\." + names[1] + "` \\|[^\\n]*\\n[^\\n]*\\n(.+?)(?:\\n\\n|$)"),
-                        Files.readString(DOCS.resolve("architecture.md")))
+                        Files.readString(DOCS.resolve("concepts/architecture.md")))
                 .get(0);
         Set<String> named = new TreeSet<>();
         table.lines().forEach(row -> named.addAll(found(Pattern.compile("`([a-z0-9.]+)`"), row.split("\\|")[1])));

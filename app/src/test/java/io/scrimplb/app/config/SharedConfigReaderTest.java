@@ -131,7 +131,7 @@ final class SharedConfigReaderTest {
     @Test
     void everyExampleOfTheManualIsValid() throws IOException {
         Matcher example = Pattern.compile("/config/([a-z-]+/[a-z0-9-]+)[ \\\\\\n]+-d '([^']+)'")
-                .matcher(Files.readString(Path.of("docs", "shared-configuration.md")));
+                .matcher(Files.readString(Path.of("docs/how-to/shared-configuration.md")));
         int count = 0;
         for (; example.find(); count++) {
             assertThat(read(example.group(1), example.group(2)).problems())

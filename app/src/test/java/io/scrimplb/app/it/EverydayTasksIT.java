@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Runs our column of the table of everyday tasks as it is written, on a machine of its own. */
 @Timeout(2 * Rig.TEST_SECONDS)
 class EverydayTasksIT {
-    private static final Path PAGE = Path.of("docs", "tasks.md");
+    private static final Path PAGE = Path.of("docs/getting-started/tasks.md");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");
     private static final String VPS = "vps";
     private static final String BLOG = "https://blog.example.com/";

@@ -136,7 +136,7 @@ class FleetIT {
     /** The paths of the requests in the documentation, except for the stream. */
     private static List<String> examples() throws IOException {
         List<String> paths = Pattern.compile("(?m)^curl -s \"?http://127.0.0.1:9494(/[^\"\\s]*)")
-                .matcher(Files.readString(Path.of("docs", "api.md")))
+                .matcher(Files.readString(Path.of("docs/reference/api.md")))
                 .results()
                 .map(found -> found.group(1))
                 .toList();

@@ -22,7 +22,7 @@ final class MetricsPage {
 
         This page lists the metrics of Scrimp LB. It is generated from the program; do not edit it.
 
-        `/metrics` of the [admin address](operations.md#the-admin-address) shows them in the text format of Prometheus. \
+        `/metrics` of the [admin address](../how-to/operations.md#the-admin-address) shows them in the text format of Prometheus. \
         Both roles also show metrics of the process (`process_*`) and of the JVM (`jvm_*`). A backend shows only those \
         that begin with `scrimp_member`, and `scrimp_tunnels`.
 
@@ -33,8 +33,8 @@ final class MetricsPage {
         | `listener` | the listen port, such as `443` or `51820/udp` |
         | `certificate` | the certificate, as the status names it; `acme` for the automatic certificate that expires first |
         | `provider` | where the addresses of load balancers are stored |
-        | `group` | what [the orchestrator](orchestrator.md) scales: `load balancers`, or `application` and its name |
-        | `cause` | what went wrong: see [Why do I get 502?](troubleshooting.md) |
+        | `group` | what [the orchestrator](../how-to/larger-fleets/orchestrator.md) scales: `load balancers`, or `application` and its name |
+        | `cause` | what went wrong: see [Why do I get 502?](../how-to/troubleshooting.md) |
 
         The first 500 applications, 2,000 endpoints and 200 certificates have their own series. The others share the \
         label value `other`. A summary has a count and a sum, with `_count` and `_sum` after its name.

@@ -182,7 +182,7 @@ class MetricsPageTest {
     @Test
     void theDocumentedMetricsMatchAScrape() throws Exception {
         // If this fails, copy the expected text of the assertion to the page.
-        assertThat(Files.readString(Path.of("docs", "metrics.md"))).isEqualTo(page());
+        assertThat(Files.readString(Path.of("docs/reference/metrics.md"))).isEqualTo(page());
     }
 
     @Test

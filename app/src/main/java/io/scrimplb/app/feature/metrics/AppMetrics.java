@@ -2,7 +2,7 @@ package io.scrimplb.app.feature.metrics;
 
 import io.scrimplb.app.feature.metrics.Metrics.Descriptor;
 
-/** The metrics that {@code docs/metrics.md} lists beside those of the traffic. Each feature registers its own. */
+/** The metrics that {@code docs/reference/metrics.md} lists beside those of the traffic. Each feature registers its own. */
 public final class AppMetrics {
     public static final Descriptor MESSAGES_REFUSED = new Descriptor(
             "scrimp_member_messages_refused_total", "Messages and connections that were refused on the cluster port.");

@@ -46,7 +46,7 @@ class LineFormatTest {
         json.fieldNames().forEachRemaining(field -> rows.add("| `" + field + "` |"));
 
         assertThat(json.path("tls").asText()).isEqualTo("TLSv1.3");
-        assertThat(Files.readString(Path.of("docs", "access-log.md"))).containsSubsequence(rows);
+        assertThat(Files.readString(Path.of("docs/reference/access-log.md"))).containsSubsequence(rows);
     }
 
     @Test

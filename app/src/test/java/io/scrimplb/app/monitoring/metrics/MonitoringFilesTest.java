@@ -36,7 +36,7 @@ class MonitoringFilesTest {
     /** For each metric, its labels, each with its values; empty if it can have any. */
     private static Map<String, Map<String, Set<String>>> metrics() throws IOException {
         Map<String, Map<String, Set<String>>> metrics = new HashMap<>();
-        Matcher row = ROW.matcher(Files.readString(Path.of("docs", "metrics.md")));
+        Matcher row = ROW.matcher(Files.readString(Path.of("docs/reference/metrics.md")));
         while (row.find()) {
             Map<String, Set<String>> labels = new HashMap<>();
             Matcher label = LABEL.matcher(row.group(3));
