@@ -54,9 +54,8 @@
     <grpc.version>1.76.0</grpc.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <!-- Only NullAway. The other checks double the compiler's time: the profiles "full" and "warnings" run them. -->
-    <scrimp.error-prone.checks>-XepDisableAllChecks</scrimp.error-prone.checks>
-    <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.checks} -XepExcludedPaths:.*/(src/test/java|generated-test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
+    <!-- Arguments for the compiler, which refuses an empty one. The profile "full" turns Error Prone and NullAway on. -->
+    <scrimp.error-prone>-Xlint:none</scrimp.error-prone>
     <!--
       Can be overridden by a module or on the command line. The quick compiler alone (TieredStopAtLevel) saves two fifths of the
       processor time: most classes run too briefly for the optimising one to pay. Every Netty buffer is tracked. To see where a
@@ -65,12 +64,10 @@
     -->
     <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading</scrimp.test.jvm>
     <scrimp.test.full>false</scrimp.test.full>
-    <!-- Tests with real clusters, real timeouts or many rounds. `mvn test` leaves them to `mvn verify`. -->
-    <scrimp.test.slow>
-      **/proxy/behaviour/*Test, **/proxy/soak/*Test, **/membership/jgroups/*Test, **/bench/*Test,
-      *SimulationTest, *ScaleTest, *Random*Test, *Fuzz*Test, CostOf*Test, LeaseServiceTest,
-      StoreHistoryTest, RolloutHistoryTest, PromisesTest, OidcLoginTest
-    </scrimp.test.slow>
+    <!-- What tests print goes to target/*-reports, and Maven names only the classes that fail. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+    <surefire.printSummary>false</surefire.printSummary>
+    <failsafe.printSummary>${surefire.printSummary}</failsafe.printSummary>
   </properties>
 
   <dependencyManagement>
@@ -437,18 +434,6 @@
               <arg>--should-stop=ifError=FLOW</arg>
               <arg>${scrimp.error-prone}</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${error-prone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
           <executions>
             <execution>
@@ -479,7 +464,8 @@
             <forkCount>6</forkCount>
             <!-- The same on every machine, and no long class happens to be the last. -->
             <runOrder>alphabetical</runOrder>
-            <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
+            <!-- For all tests of a process together. Each test has its own limit. -->
+            <forkedProcessTimeoutInSeconds>2400</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
         <plugin>
@@ -495,6 +481,11 @@
             <!-- For all tests of a process together, which take 20 minutes on a slow machine. Each test has its own limit. -->
             <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
           </configuration>
+        </plugin>
+        <plugin>
+          <groupId>org.codehaus.mojo</groupId>
+          <artifactId>exec-maven-plugin</artifactId>
+          <version>3.5.1</version>
         </plugin>
         <plugin>
           <artifactId>maven-jar-plugin</artifactId>
@@ -516,32 +507,6 @@
       </plugins>
     </pluginManagement>
     <plugins>
-      <plugin>
-        <artifactId>maven-surefire-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>default-test</id>
-            <configuration>
-              <excludes>
-                <exclude>${scrimp.test.slow}</exclude>
-                <exclude>**/*$*</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-          <execution>
-            <id>slow-tests</id>
-            <phase>integration-test</phase>
-            <goals>
-              <goal>test</goal>
-            </goals>
-            <configuration>
-              <includes>
-                <include>${scrimp.test.slow}</include>
-              </includes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
         <executions>
@@ -576,53 +541,16 @@
             </palantirJavaFormat>
           </java>
         </configuration>
-        <executions>
-          <execution>
-            <id>format</id>
-            <phase>verify</phase>
-            <goals>
-              <goal>check</goal>
-            </goals>
-          </execution>
-        </executions>
       </plugin>
     </plugins>
   </build>
 
   <profiles>
     <profile>
-      <!-- The format of all files takes 20 seconds to check, so verify checks those that differ from the last commit.
-           `mvn spotless:check` checks all, and .ci/run calls it. -->
-      <id>format-of-changes</id>
-      <activation>
-        <file>
-          <exists>${maven.multiModuleProjectDirectory}/.git/HEAD</exists>
-        </file>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>format</id>
-                <configuration>
-                  <ratchetFrom>HEAD</ratchetFrom>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- For the package and the image: the same jar in a third of the time, without the tests and Error Prone. -->
+      <!-- For the package and the image: the same jar, without compiling the tests. -->
       <id>jar-only</id>
       <properties>
         <maven.test.skip>true</maven.test.skip>
-        <!-- The compiler refuses an empty argument. -->
-        <scrimp.error-prone>-Xlint:none</scrimp.error-prone>
       </properties>
       <build>
         <pluginManagement>
@@ -639,14 +567,79 @@
       </build>
     </profile>
     <profile>
-      <!-- For CI: all tests in their full size (see TestSize), and every check of Error Prone that can fail a build. -->
+      <!-- For CI: all tests (see Slow) in their full size (see TestSize) and with their output, NullAway and Error Prone. -->
       <id>full</id>
       <properties>
         <scrimp.test.full>true</scrimp.test.full>
+        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
+        <surefire.printSummary>true</surefire.printSummary>
         <scrimp.error-prone.checks>-XepDisableAllWarnings</scrimp.error-prone.checks>
+        <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.checks} -XepExcludedPaths:.*/(src/test/java|generated-test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
       </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <annotationProcessorPaths>
+                  <path>
+                    <groupId>com.google.errorprone</groupId>
+                    <artifactId>error_prone_core</artifactId>
+                    <version>${error-prone.version}</version>
+                  </path>
+                  <path>
+                    <groupId>com.uber.nullaway</groupId>
+                    <artifactId>nullaway</artifactId>
+                    <version>${nullaway.version}</version>
+                  </path>
+                </annotationProcessorPaths>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
     </profile>
     <profile>
+      <!-- Mutation testing of the filters and the rules of ownership, against their quick tests; see CONTRIBUTING.md. -->
+      <id>mutation</id>
+      <properties>
+        <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.config.ApplicationOwner,*.registry.Claim*,*.registry.ApplicationNames,*.registry.RouteAssignment,*.registry.TokenSharing</targetClasses>
+        <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*Owner*Test,*.RegistryTokenTest,*.RegistryTlsTest,*.RegistryRulesTest,*.RegistryRemovalTest,*.RegistryUdpTest</targetTests>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <configuration>
+              <failWhenNoMutations>false</failWhenNoMutations>
+              <parseSurefireArgLine>false</parseSurefireArgLine>
+              <argLine>-Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1</argLine>
+              <outputFormats>HTML,CSV</outputFormats>
+            </configuration>
+            <executions>
+              <execution>
+                <phase>test-compile</phase>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Together with "full": also what Error Prone only warns about. -->
       <id>warnings</id>
       <properties>
         <scrimp.error-prone.checks>-XepDisableWarningsInGeneratedCode</scrimp.error-prone.checks>

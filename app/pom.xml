@@ -298,7 +298,7 @@
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
           <!-- These tests compute more than they wait. -->
-          <forkCount>4</forkCount>
+          <forkCount>3</forkCount>
         </configuration>
       </plugin>
       <plugin>
@@ -309,6 +309,28 @@
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- The last step of the last module says which tests were skipped, and why. -->
+            <id>summary</id>
+            <phase>verify</phase>
+            <goals>
+              <goal>java</goal>
+            </goals>
+            <configuration>
+              <skip>${maven.test.skip}</skip>
+              <mainClass>io.scrimplb.testing.Summary</mainClass>
+              <classpathScope>test</classpathScope>
+              <arguments>
+                <argument>${project.parent.basedir}</argument>
+              </arguments>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -59,8 +59,6 @@
         <configuration>
           <!-- This module is built beside proxy-core (.mvn/maven.config), which takes longer. -->
           <forkCount>3</forkCount>
-          <!-- Real clusters that form, break and are attacked: minutes on two busy processors. -->
-          <forkedProcessTimeoutInSeconds>900</forkedProcessTimeoutInSeconds>
         </configuration>
       </plugin>
     </plugins>

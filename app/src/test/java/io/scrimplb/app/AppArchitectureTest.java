@@ -81,6 +81,11 @@ final class AppArchitectureTest {
             "cli");
 
     @Test
+    void everyRequestGoesThroughTheBoundedClient() {
+        PackageTable.checkHttpClients(PACKAGES.classes());
+    }
+
+    @Test
     void packagesDependOnlyOnThoseBeforeThem() {
         PACKAGES.check();
     }

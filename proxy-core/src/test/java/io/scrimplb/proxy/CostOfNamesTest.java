@@ -14,6 +14,7 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** Memory and time that an announcement can cost. Backends choose the names and paths, and how many. */
 @Timeout(240)
+@Slow
 final class CostOfNamesTest {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 

@@ -8,6 +8,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
@@ -84,6 +85,7 @@ class EmbeddingTest {
     }
 
     @Test
+    @Slow
     void thePublicApiLeaksNoInternalType() throws Exception {
         String page = Files.readString(PAGE);
         String table =

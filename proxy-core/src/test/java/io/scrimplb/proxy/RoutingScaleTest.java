@@ -12,6 +12,7 @@ import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.util.Arrays;
 import java.util.List;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Timeout;
  * any machine; see bench/README.md for measured figures. Prints each figure in one line, {@code FIGURE name: value}.
  */
 @Timeout(240)
+@Slow
 final class RoutingScaleTest {
     private static final TlsContextFactory NO_TLS = new TlsContextFactory(List.of(TlsLibrary.JDK));
 

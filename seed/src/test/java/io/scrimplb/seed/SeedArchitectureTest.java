@@ -6,6 +6,7 @@ import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.sli
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import io.scrimplb.testing.PackageTable;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -28,6 +29,11 @@ final class SeedArchitectureTest {
                 .onlyDependOnClassesThat()
                 .resideInAnyPackage(packages.toArray(String[]::new))
                 .check(CLASSES);
+    }
+
+    @Test
+    void everyRequestGoesThroughTheBoundedClient() {
+        PackageTable.checkHttpClients(CLASSES);
     }
 
     @Test

@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.net.http.HttpClient;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -70,6 +71,22 @@ public final class PackageTable {
                 .that(resideInAPackage(root + "..").and(not(resideInAnyPackage(absolute(users)))))
                 .should()
                 .dependOnClassesThat(resideInAPackage(library))
+                .check(classes);
+    }
+
+    /** Fails if a class uses an HTTP client of the JDK itself: they have no limit for the whole answer. Only acme4j demands one. */
+    public static void checkHttpClients(JavaClasses classes) {
+        noClasses()
+                .that()
+                .haveNameNotMatching(".*\\.(BoundedHttpClient|Acme4jHttpClient|AcmeClient\\$Provider)")
+                .should()
+                .dependOnClassesThat()
+                .areAssignableTo(HttpClient.class)
+                .check(classes);
+        noClasses()
+                .should()
+                .accessClassesThat()
+                .haveNameMatching(".*URLConnection")
                 .check(classes);
     }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.testing;
 
 /**
- * How many rounds, requests or bytes a test takes. {@code mvn verify} runs every test, in the small size. {@code mvn verify -Pfull},
+ * How many rounds, requests or bytes a test takes. {@code mvn verify} takes the small size. {@code mvn verify -Pfull},
  * which CI runs, takes the full size, and so finds rarer faults.
  *
  * <p>Use it where more makes a fault more likely to show. If a size must exceed a limit, both values must.

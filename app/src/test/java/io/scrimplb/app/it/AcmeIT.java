@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.edge.acme.Pebble;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * due within the test.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class AcmeIT {
     private static final String HOST = "shop.test";
     private static final Duration VALIDITY = Duration.ofSeconds(50);

@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts that get their address late or another one, and a path on which not every packet arrives. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class AddressesIT {
     private static final int LISTEN = 8080;
     private static final String NEW_ADDRESS = Fabric.PUBLIC + "77";

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** How commands reach a process, and that clients never reach an admin address. */
 @Timeout(Rig.TEST_SECONDS)
 @EnabledOnOs(OS.LINUX)
+@Slow
 class AdminAddressIT {
 
     private static final String TOKEN = "a-token-that-nobody-guesses";

@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Servers that announce an application with curl to one of two load balancers, as the page about it says. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class AnnouncementIT {
     private static final Path PAGE = Path.of("docs/how-to/announce-without-agent.md");
     private static final int REQUESTS = 20;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * loads last longer.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class AnnouncementMemoryIT {
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("scrimp.hostile.seconds", 1));
     private static final int SENDERS = 16;

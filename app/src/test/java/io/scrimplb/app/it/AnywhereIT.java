@@ -9,6 +9,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Backends and children that are told nothing about tunnels, on public addresses. Their applications listen on 127.0.0.1. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class AnywhereIT {
     private static final String CLIENT = "127.0.0.77";
     private static final int CLUSTER_PORT = 9999;

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.cli.ExitCode;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -123,6 +124,7 @@ class AuthIT {
     }
 
     @Test
+    @Slow
     void wrongPasswordsLeadToABanIfThatIsTurnedOn() throws Exception {
         int port = Ports.listen();
         ObjectNode settings = json("""

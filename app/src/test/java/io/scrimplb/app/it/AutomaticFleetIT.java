@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Prometheus and a client. The backends share a host.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class AutomaticFleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ZONE = "lb.example.com";

@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for bans, at two load balancers. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class BanIT {
     private static final String HOST = "blog.example.com";
 

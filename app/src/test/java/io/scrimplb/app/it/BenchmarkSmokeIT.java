@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is absurd: twice nginx's work.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class BenchmarkSmokeIT {
     private static final Path DIRECTORY =
             Path.of("..", "proxy-core", "bench").toAbsolutePath().normalize();

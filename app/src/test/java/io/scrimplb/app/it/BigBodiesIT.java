@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Bodies far bigger than the memory of the load balancer: they pass, and they wait where they must. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class BigBodiesIT {
     private static final long MEGABYTE = 1L << 20;
 

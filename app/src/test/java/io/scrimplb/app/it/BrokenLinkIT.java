@@ -8,6 +8,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Two load balancers and a backend with a join token, each in a network namespace, and one broken link at a time. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class BrokenLinkIT {
     private static final Duration HEALED = Duration.ofSeconds(5);
 

@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for operators, on a fleet with faults that operators know. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class CommandsIT {
     /** Runs a command in a terminal, presses q once it shows a table, and tells whether the terminal is as before. */
     private static final String IN_A_TERMINAL = """

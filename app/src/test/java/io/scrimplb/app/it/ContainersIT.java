@@ -9,6 +9,7 @@ import io.scrimplb.app.containers.ScriptedEngine;
 import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Endpoints with addresses of their own, from a file and from a scripted engine. All listen at the same port. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class ContainersIT {
     static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * applications. Clients come from a fourth one.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class DayInTheLifeIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> BALANCERS = List.of("one", "two");

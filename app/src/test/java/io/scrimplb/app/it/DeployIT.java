@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
  * a tunnel. A backend has {@code shop} and the sleeper {@code wiki}.
  */
 @Timeout(3 * Rig.TEST_SECONDS)
+@Slow
 class DeployIT {
     private static final int REQUESTS_PER_SECOND = 50;
     private static final int AT_ONCE = 50;

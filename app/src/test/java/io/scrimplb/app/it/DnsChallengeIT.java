@@ -11,6 +11,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Files;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Load balancers in this process get certificates from Pebble, which cannot reach any of their ports for clients. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class DnsChallengeIT {
     @RegisterExtension
     final Rig rig = new Rig();

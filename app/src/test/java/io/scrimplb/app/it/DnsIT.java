@@ -7,6 +7,7 @@ import io.scrimplb.app.process.StartException;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Load balancers in this process, with dig, dnsperf and Knot. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class DnsIT {
     private static final String ZONE = "lb.example.com";
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.containers.ScriptedEngine;
 import io.scrimplb.app.edge.acme.Pebble;
 import io.scrimplb.app.process.state.StateDirectory;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs our column of the table of everyday tasks as it is written, on a machine of its own. */
 @Timeout(2 * Rig.TEST_SECONDS)
+@Slow
 class EverydayTasksIT {
     private static final Path PAGE = Path.of("docs/getting-started/tasks.md");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");

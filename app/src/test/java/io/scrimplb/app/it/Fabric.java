@@ -62,8 +62,7 @@ final class Fabric implements AutoCloseable {
         try {
             return create(network);
         } catch (IOException | RuntimeException | AssertionError e) {
-            String reason = "network namespaces cannot be made here (needs root and iproute2): "
-                    + String.valueOf(e.getMessage()).replaceAll("\\s+", " ");
+            String reason = "they need root and iproute2, to make networks of their own\n" + e.getMessage();
             return Prerequisite.missing(reason);
         }
     }

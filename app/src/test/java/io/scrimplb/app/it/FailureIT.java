@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -63,6 +64,7 @@ class FailureIT {
     }
 
     @Test
+    @Slow
     void aHungBackendIsLeftOutWithinTenSecondsAndIsBackWhenItGoesOn() throws Exception {
         Site site = new Site(rig, directory);
         Site.Balancer balancer = site.balancer();

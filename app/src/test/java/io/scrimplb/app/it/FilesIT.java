@@ -25,6 +25,7 @@ import io.scrimplb.app.process.Worker;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -144,6 +145,7 @@ class FilesIT {
     }
 
     @Test
+    @Slow
     void aLoadBalancerServesItsOwnFilesToAThousandSlowClientsWithin128m() throws Exception {
         int size = 4 << 20;
         files.write("big.png", "x".repeat(size));

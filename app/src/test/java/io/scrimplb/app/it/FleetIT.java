@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers on one host. Only one of them can open the applications' port, and the other one is asked. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class FleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();
 

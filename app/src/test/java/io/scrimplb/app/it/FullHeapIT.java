@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The smallest heap: a load balancer closes idle connections and serves on. A process whose heap is full nevertheless ends. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class FullHeapIT {
     /** More than fit into the heap of the load balancer. */
     private static final int MANY = 12_000;

@@ -6,6 +6,7 @@ import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** HTTP/3 with the jar and real clients. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class Http3IT {
     private static final String HOST = "web.test";
     private static final int REPLACEMENTS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 10));

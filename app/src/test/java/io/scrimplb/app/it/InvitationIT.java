@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The life of a cluster that begins with {@code scrimp lb}, on public addresses. All applications listen on 127.0.0.1. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class InvitationIT {
     private static final int CLUSTER_PORT = 9999;
 

@@ -7,6 +7,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What the holder of a join token cannot do: a load balancer, a backend with the secret and one with a token, a host each. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class JoinTokenIT {
     private static final int LISTEN = 8080;
 

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
 import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Logins in Chromium, with a real provider and the real oauth2-proxy. {@code app/src/test/oidc/install} installs these. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class LoginIT {
 
     private static final String CLUSTER_SECRET = "only for tests: 7f3k9q2m8x";

@@ -17,6 +17,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -45,6 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * flood opens its connections once. With {@code -Dscrimp.test.flood-seconds=20} it goes on replacing them.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class MemoryBudgetIT {
     private static final long MEMORY = Long.getLong("scrimp.test.flood-megabytes", 128) << 20;
     private static final long FLOOD_NANOS = TimeUnit.SECONDS.toNanos(Long.getLong("scrimp.test.flood-seconds", 0));

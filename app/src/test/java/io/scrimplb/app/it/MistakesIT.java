@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -83,6 +84,7 @@ class MistakesIT {
     }
 
     @Test
+    @Slow
     void aBackendThatCannotKnowWhomToJoinSaysWhatIsMissing() throws Exception {
         Path file = write("backend.json", "{\"admin-address\": \"off\"}");
         Scrimp backend =
@@ -106,6 +108,7 @@ class MistakesIT {
     }
 
     @Test
+    @Slow
     void aCorruptSeedObjectIsReportedOnceAndOverwritten() throws Exception {
         Site site = new Site(rig, directory);
         Files.writeString(site.seedFile(), "{\"seeds\": [ {\"addr");
@@ -125,6 +128,7 @@ class MistakesIT {
     }
 
     @Test
+    @Slow
     void aBackendWhoseLoadBalancerIsAwayWaitsForItAndSaysSoOnce() throws Exception {
         Site site = new Site(rig, directory);
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
@@ -152,6 +156,7 @@ class MistakesIT {
     }
 
     @Test
+    @Slow
     void anApplicationThatAsksForPort22IsRefusedWhileTheOthersAreRouted() throws Exception {
         Site site = new Site(rig, directory);
         Site.Balancer balancer = site.balancer();

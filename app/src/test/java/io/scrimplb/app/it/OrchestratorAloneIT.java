@@ -8,6 +8,7 @@ import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Slow;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scrimp orchestrator} beside a load balancer that has no orchestrator, and a bad certificate. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class OrchestratorAloneIT {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 

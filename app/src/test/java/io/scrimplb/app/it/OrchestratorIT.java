@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Slow;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** An orchestrator scales the backends of an application, in a cluster with a secret and without a database. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class OrchestratorIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three orchestrators without a database, each on a host of its own. The machine that they order never comes. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class OrchestratorPartitionIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> HOSTS = List.of("lb1", "lb2", "lb3");

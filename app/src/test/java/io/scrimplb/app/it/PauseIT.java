@@ -7,6 +7,7 @@ import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One of two load balancers stands still, while an operator changes the configuration at the other one. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class PauseIT {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
 

@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Real containers, found by their labels. */
 @Timeout(2 * Rig.TEST_SECONDS)
+@Slow
 class PodmanIT {
     /**
      * At SIGTERM it closes its kept connections at once, as most servers do. It ends only after a second without requests, so the test

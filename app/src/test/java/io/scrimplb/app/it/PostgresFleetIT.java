@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.it.DatabaseRelay.Loses;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * have the default time limits and get 1,000 changes at once, which takes some minutes.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class PostgresFleetIT {
     private static final boolean REAL_TIMES = Boolean.getBoolean("scrimp.test.real-times");
     private static final int CHANGES = REAL_TIMES ? 1_000 : TestSize.of(45, 150);

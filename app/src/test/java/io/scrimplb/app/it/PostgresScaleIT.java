@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dscrimp.test.applications=10000}.
  */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class PostgresScaleIT {
     private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 1_100);
     private static final String HEAP = "-Xmx" + System.getProperty("scrimp.test.heap", "256m");

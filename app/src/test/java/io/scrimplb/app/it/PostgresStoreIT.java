@@ -23,6 +23,7 @@ import io.scrimplb.app.store.database.Migrations;
 import io.scrimplb.app.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.store.postgresql.PostgresStore;
 import io.scrimplb.app.store.postgresql.StoreMaintenance;
+import io.scrimplb.testing.Slow;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The store in this process, against PostgreSQL: what its roles may do, and what people can do wrong with SQL. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class PostgresStoreIT {
     private static final DocumentKey OLD = DocumentKey.parse("static-backends/old");
     private static final DocumentKey BLOG = DocumentKey.parse("applications/blog");

@@ -20,6 +20,7 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -56,6 +57,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Then it does what each text says, and the problem has to go. Only {@code flaky} gets visitors.
  */
 @Timeout(2 * Rig.TEST_SECONDS)
+@Slow
 class ProblemsIT {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A load balancer and backends on hosts of their own that have only public addresses. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class PublicNetworkIT {
     private static final int LISTEN = 8080;
     /** Types of TLS records (RFC 8446, 5.1). */

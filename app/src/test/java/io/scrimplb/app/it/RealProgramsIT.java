@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Clients and servers that people use, with the product between them. All are Debian packages; see {@code .ci/run}. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class RealProgramsIT {
     private static final int MEGABYTE = 1 << 20;
     private static final String S3_ACCESS = "AKIDEXAMPLE";

@@ -7,6 +7,7 @@ import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The only agent and the only load balancer end and start again, while the application, which lives in this JVM, goes on. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class RestartIT {
     private static final int REQUESTS_PER_SECOND = TestSize.of(50, 200);
     private static final Duration WAIT_FOR_ROUTES = Duration.ofSeconds(3);

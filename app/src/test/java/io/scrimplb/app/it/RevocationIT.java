@@ -22,6 +22,7 @@ import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.MachineKey;
 import io.scrimplb.seed.Seed;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -49,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Members in this process, on loopback, with a configured secret. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class RevocationIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ADMIN_TOKEN = "the-admin-token-of-this-test";

@@ -11,6 +11,7 @@ import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** New versions of applications come while requests flow. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class RolloutIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STORY_REQUESTS = TestSize.of(1_000, 10_000);

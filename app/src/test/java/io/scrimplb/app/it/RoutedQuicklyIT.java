@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The main job in separate processes: what a backend offers is routed soon after it says so. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class RoutedQuicklyIT {
     /** The goal is one second beyond the JVM's own start; a busy machine that builds something else gets this. */
     private static final Duration FIRST_ANSWER = Duration.ofSeconds(5);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The second load balancer as its page describes it: the same command on two hosts, with no file anywhere. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class SecondBalancerIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** Each asked for anew, by both applications. */

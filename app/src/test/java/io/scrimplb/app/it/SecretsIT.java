@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -13,6 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What a running cluster says of its secret and tokens, however much it is asked to say. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class SecretsIT {
     /** Everything, but for one class of Netty's that tells with stack traces what the JVM lacks. */
     private static final String[] TALKATIVE = Rig.smallJvmWith(

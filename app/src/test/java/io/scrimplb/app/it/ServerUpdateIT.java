@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Applications are stopped, updated and started again under load, some of it slow, and no request fails. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class ServerUpdateIT {
     private static final int REQUESTS_PER_SECOND = 100;
     private static final Duration SLOW = Duration.ofSeconds(2);

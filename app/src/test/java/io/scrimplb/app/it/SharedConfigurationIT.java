@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What operators do with curl at two load balancers, as the page about the shared configuration describes it. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class SharedConfigurationIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String BLOG = "/applications/blog";

@@ -19,6 +19,7 @@ import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -38,6 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Many clients that read nothing, and a load balancer with as little memory as the container image gives it. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class StalledClientsIT {
     private static final long MEMORY = 128L << 20;
 

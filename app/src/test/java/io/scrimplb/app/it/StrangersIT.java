@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Thousands of clients that do nothing, are slow or come in a flood: the memory stays bounded, and a polite client is served. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class StrangersIT {
     private static final int IDLE = TestSize.of(2_000, 10_000);
     private static final int PER_CLIENT = 1_000;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -131,6 +132,7 @@ class TlsIT {
     }
 
     @Test
+    @Slow
     void certificatesAreReplacedUnderLoadWithoutAFailedRequestOrACutConnection() throws Exception {
         Site site = new Site(rig, directory);
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));

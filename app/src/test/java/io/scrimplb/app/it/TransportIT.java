@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** How sockets are served, as the jar does it: the libraries it brings, and what it does without them. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class TransportIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -23,6 +23,7 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Slow;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -65,6 +66,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Trees of load balancers in this process. Applications announce themselves at the admin address of a leaf. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class TreeIT {
 
     private static final String CLIENT = "X-Forwarded-For: 198.51.100.1, 203.0.113.9\r\n";

@@ -10,6 +10,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Trees of load balancers on hosts of their own. Each level has its own secret. Children join with tokens, or with that secret. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class TreeNetworkIT {
 
     private static final int ROUND = 400;

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The only backend of an application stops, and its tunnel with it. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class TunnelDrainIT {
     private static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 

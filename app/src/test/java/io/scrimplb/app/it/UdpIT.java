@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** UDP with the jar and real programs. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class UdpIT {
     private static final long MEMORY_BYTES = 128 << 20;
 

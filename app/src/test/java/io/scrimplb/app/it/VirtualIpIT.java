@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Two load balancers that answer DNS behind a virtual IP, and a client with Knot, each on a host of its own. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class VirtualIpIT {
     private static final String ZONE = "lb.example.com";
     private static final String VIRTUAL = Fabric.PRIVATE + "100";

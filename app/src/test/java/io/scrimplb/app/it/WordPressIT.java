@@ -8,6 +8,7 @@ import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.local.RawHttp;
 import io.scrimplb.app.local.RawHttp.Reply;
 import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.Slow;
 import java.awt.image.BufferedImage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Debian's WordPress with php-fpm and MariaDB. The load balancer is the only web server. */
 @Timeout(Rig.TEST_SECONDS)
+@Slow
 class WordPressIT {
 
     private static final Path WORDPRESS = Path.of("/usr/share/wordpress");

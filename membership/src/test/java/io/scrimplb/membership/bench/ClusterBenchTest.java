@@ -2,11 +2,13 @@ package io.scrimplb.membership.bench;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Slow;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Checks that the benchmark works. */
+@Slow
 class ClusterBenchTest {
     @Test
     @Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -74,6 +75,7 @@ class FramesAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Slow
     void falseLengthsAllocateNoMemory(boolean secured) throws Exception {
         cluster(secured);
         Map<String, byte[]> frames = new LinkedHashMap<>();
@@ -175,6 +177,7 @@ class FramesAttackTest extends AttackTest {
     }
 
     @Test
+    @Slow
     void incompleteFrameClosesTheConnectionAfterItsTimeout() throws Exception {
         cluster(true);
         List<RawPeer> peers = new ArrayList<>();
@@ -200,6 +203,7 @@ class FramesAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Slow
     void randomlyChangedMessagesDoNoHarm(boolean secured) throws Exception {
         cluster(secured);
         Random random = new Random(20261127);

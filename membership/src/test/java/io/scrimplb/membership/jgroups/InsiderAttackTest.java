@@ -8,6 +8,7 @@ import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -58,6 +59,7 @@ import org.junit.jupiter.api.Test;
  * A member with the secret and a manipulated JGroups. It can disturb the others, but neither exhaust their memory nor
  * split them.
  */
+@Slow
 class InsiderAttackTest extends AttackTest {
     private static final short NAKACK = ClassConfigurator.getProtocolId(NAKACK2.class);
     private static final short UNICAST = ClassConfigurator.getProtocolId(UNICAST3.class);

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
+import io.scrimplb.testing.Slow;
 import java.nio.charset.StandardCharsets;
 import org.jgroups.BytesMessage;
 import org.jgroups.Message;
@@ -18,6 +19,7 @@ class OpenClusterAttackTest extends AttackTest {
     private static final short UNICAST = ClassConfigurator.getProtocolId(UNICAST3.class);
 
     @Test
+    @Slow
     void stateOfConnectionsThatNeverJoinIsRemoved() throws Exception {
         cluster(false);
         BoundedUnicast unicast = lb1.membership().channel().getProtocolStack().findProtocol(BoundedUnicast.class);

@@ -15,6 +15,7 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -46,6 +47,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A merge that runs while members join, or that some answer too late, leaves members with views that overlap. The
  * network is whole then and everybody answers, so nobody is removed. These tests install such views directly.
  */
+@Slow
 class OverlappingViewsTest extends ClusterTest {
     private static final Claims BLOGS = new Claims(List.of("*.example.com"), List.of(new PortRange(443, 443)));
     private static final int ROUNDS = Integer.getInteger("scrimp.views.rounds", 2);

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.NettyTransport;
+import io.scrimplb.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.net.Socket;
 import java.time.Duration;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.Test;
 /** Replays bytes that a member sent before. */
 class ReplayAttackTest extends AttackTest {
     @Test
+    @Slow
     void replayedConnectionIsNotAccepted() throws Exception {
         cluster(true);
         try (Relay relay = new Relay(port(lb1), Relay::asItIs)) {

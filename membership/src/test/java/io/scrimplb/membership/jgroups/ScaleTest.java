@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.ProtocolVersions;
+import io.scrimplb.testing.Slow;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +21,7 @@ import org.jgroups.util.MessageBatch;
 import org.junit.jupiter.api.Test;
 
 /** Only load balancers exchange heartbeats and reports with the others, and still every failure is noticed. */
+@Slow
 class ScaleTest extends ClusterTest {
     @Test
     void backendsDoNotConnectToEachOtherWhileThereIsALoadBalancer() throws Exception {

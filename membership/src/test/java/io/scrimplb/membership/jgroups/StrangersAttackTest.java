@@ -7,6 +7,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -76,6 +77,7 @@ class StrangersAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Slow
     void thousandSilentConnectionsDoNotPreventJoining(boolean secured) throws Exception {
         cluster(secured);
         for (int i = 0; i < 1_000; i++) {
@@ -150,6 +152,7 @@ class StrangersAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Slow
     void thousandsOfConnectionsWithRandomBytesDoNotPreventJoining(boolean secured) throws Exception {
         cluster(secured);
         int connections = secured ? TestSize.of(3_000, 10_000) : 3_000;
@@ -206,6 +209,7 @@ class StrangersAttackTest extends AttackTest {
     }
 
     @Test
+    @Slow
     void abandonedHandshakesDoNotPreventJoining() throws Exception {
         cluster(true);
         Credentials own = Credentials.of(secret, null);

@@ -3,6 +3,7 @@ package io.scrimplb.membership.trust;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.scrimplb.testing.TestSize;
 import java.math.BigInteger;
 import java.security.KeyPair;
 import java.security.PrivateKey;
@@ -17,8 +18,8 @@ class P256Test {
     private static final String GENERATOR_Y = "4fe342e2fe1a7f9b8ee7eb4a7c0f9e162bce33576b315ececbb6406837bf51f5";
 
     @Test
-    void twoHundredSecretsGiveTwoHundredWorkingKeys() throws Exception {
-        for (int i = 0; i < 200; i++) {
+    void everySecretGivesAWorkingKey() throws Exception {
+        for (int i = 0; i < TestSize.of(20, 200); i++) {
             KeyPair pair = CertificateSigner.authorityKey(ClusterSecret.generate());
 
             assertThat(P256.isKey(pair.getPublic())).isTrue();

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * granted than before.
  */
 class RandomInputTest {
-    private static final int ROUNDS = TestSize.of(500, 2000);
+    private static final int ROUNDS = TestSize.of(250, 2000);
     private static final ClusterSecret SECRET = ClusterSecret.generate();
     private static final KeyPair AUTHORITY_KEY = CertificateSigner.authorityKey(SECRET);
     private static final ClusterAuthority AUTHORITY = ClusterAuthority.of(AUTHORITY_KEY.getPublic());

@@ -6,6 +6,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.HashKey;
+import io.scrimplb.testing.Slow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -113,6 +114,7 @@ final class PolicySimulationTest {
     }
 
     @Test
+    @Slow
     void twoChoicesAreNeverWorseThanTurns() {
         for (String scenario : BalancingTable.scenarios().keySet()) {
             assertThat(choicesToTurns(scenario, Simulation.Result::meanMillis))

@@ -6,6 +6,7 @@ import com.sun.management.ThreadMXBean;
 import io.netty.util.ResourceLeakDetector;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.AcceptingSocket;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** How much garbage a request on existing connections creates. */
 @Timeout(240)
+@Slow
 class AllocationTest {
     private static final int WARM_UP = 5_000;
     private static final int MEASURED = 2_000;

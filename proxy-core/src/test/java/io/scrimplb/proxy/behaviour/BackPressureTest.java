@@ -8,6 +8,7 @@ import io.scrimplb.proxy.partners.ChunkedOutput;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.ReceivedBody;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.CompletableFuture;
@@ -59,6 +60,7 @@ class BackPressureTest {
 
     @ParameterizedTest(name = "{0}, chunked {1}")
     @CsvSource({"NIO,false", "NIO,true", "EPOLL,false", "EPOLL,true", "IO_URING,false", "IO_URING,true"})
+    @Slow
     void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) throws Exception {
         CountDownLatch read = new CountDownLatch(1);
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> {
@@ -100,6 +102,7 @@ class BackPressureTest {
     }
 
     @EveryTransport
+    @Slow
     void pipelinedRequestsBehindASlowOneAreNotReadWithoutBound(Transport transport) throws Exception {
         CountDownLatch answer = new CountDownLatch(1);
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.behaviour;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.Prerequisite;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -11,6 +12,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** More concurrent requests than local ports for an endpoint. Runs in its own network namespace, so only as root on Linux. */
 @Timeout(60)
+@Slow
 final class FewPortsTest {
     private static String inNamespace(String script) throws IOException {
         Process process = new ProcessBuilder("unshare", "--net", "sh", "-ec", script)

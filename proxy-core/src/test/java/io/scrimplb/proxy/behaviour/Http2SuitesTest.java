@@ -2,6 +2,7 @@ package io.scrimplb.proxy.behaviour;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.testing.Slow;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.params.provider.Arguments;
@@ -9,6 +10,7 @@ import org.junit.jupiter.params.provider.Arguments;
 /** Runs the behaviour tests with HTTP/2 clients. Leaves out tests that have no meaning in HTTP/2 or an own version elsewhere. */
 class Http2SuitesTest {
     @Nested
+    @Slow
     class Bodies extends BodyTest {
         {
             proxy.overHttp2();
@@ -63,6 +65,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class ClientAffinity extends ClientAffinityTest {
         {
             proxy.overHttp2();
@@ -95,6 +98,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class Retries extends RetryTest {
         {
             proxy.overHttp2();
@@ -126,6 +130,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class Timeouts extends TimeoutTest {
         {
             proxy.overHttp2();
@@ -143,6 +148,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class BackPressure extends BackPressureTest {
         {
             proxy.overHttp2();
@@ -158,6 +164,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class WebSockets extends WebSocketTest {
         {
             proxy.overHttp2();

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.QuicPeer;
 import io.scrimplb.proxy.partners.RawClient;
+import io.scrimplb.testing.Slow;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -71,6 +72,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Slow
     class RouteFilters extends RouteFilterTest {
         {
             proxy.overHttp3();
@@ -78,6 +80,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Slow
     class ClientAffinity extends ClientAffinityTest {
         {
             proxy.overHttp3();
@@ -110,6 +113,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Slow
     class Retries extends RetryTest {
         {
             proxy.overHttp3();
@@ -117,6 +121,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Slow
     class Routing extends RoutingTest {
         {
             proxy.overHttp3();
@@ -151,6 +156,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Slow
     class Timeouts extends TimeoutTest {
         {
             // It also limits the handshake, which a busy machine does not finish in half a second.
@@ -201,6 +207,7 @@ class Http3SuitesTest {
     }
 
     @Nested
+    @Slow
     class Telemetry extends TelemetryTest {
         {
             proxy.overHttp3();

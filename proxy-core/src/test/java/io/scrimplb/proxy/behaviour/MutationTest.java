@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 class MutationTest {
     private static final long SEED = 20261121;
-    private static final int ROUNDS = TestSize.of(120, 400);
+    private static final int ROUNDS = TestSize.of(50, 400);
     private static final List<String> TROUBLE = List.of(
             "\r",
             "\n",

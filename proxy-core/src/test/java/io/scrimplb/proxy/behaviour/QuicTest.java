@@ -30,6 +30,7 @@ import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -159,6 +160,7 @@ final class QuicTest {
     @EnumSource(
             value = Transport.class,
             names = {"EPOLL", "IO_URING", "NIO"})
+    @Slow
     void bodiesPassInBothDirections(Transport transport) throws Exception {
         proxy.on(transport).start(spec());
         QuicPeer client = client();
@@ -243,6 +245,7 @@ final class QuicTest {
     }
 
     @Test
+    @Slow
     void streamsThatEndEarlyMakeRoomForFurtherOnes() throws Exception {
         proxy.start(spec());
         QuicPeer client = client();
@@ -260,6 +263,7 @@ final class QuicTest {
     }
 
     @Test
+    @Slow
     void cancelledRequestsDoNotPileUpAtTheApplication() throws Exception {
         proxy.start(spec());
         QuicPeer client = client();
@@ -331,6 +335,7 @@ final class QuicTest {
     }
 
     @Test
+    @Slow
     void anUploadThatWaitsHoldsUpNoOtherRequestAndCountsAsMemory() throws Exception {
         proxy.start(spec());
         QuicPeer client = client();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Timeout(120)
 class RandomExchangeTest {
     private static final long SEED = 4711;
-    private static final int CONNECTIONS = TestSize.of(12, 40);
+    private static final int CONNECTIONS = TestSize.of(6, 40);
     private static final int REQUESTS = 25;
     private static final List<String> METHODS = List.of("GET", "POST", "PUT", "HEAD", "DELETE");
 

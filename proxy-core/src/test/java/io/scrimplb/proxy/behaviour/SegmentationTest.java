@@ -8,6 +8,7 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -34,6 +35,7 @@ class SegmentationTest {
     final ProxyFixture proxy = new ProxyFixture();
 
     @EveryTransport
+    @Slow
     void requestsMayBeCutAnywhere(Transport transport) throws Exception {
         RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
@@ -79,6 +81,7 @@ class SegmentationTest {
     }
 
     @EveryTransport
+    @Slow
     void aResponseThatEndsAnywhereBeforeItsEndIsNeverTakenForWhole(Transport transport) throws Exception {
         AtomicInteger end = new AtomicInteger();
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {

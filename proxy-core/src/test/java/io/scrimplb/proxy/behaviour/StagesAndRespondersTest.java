@@ -24,6 +24,7 @@ import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -338,6 +339,7 @@ class StagesAndRespondersTest {
     }
 
     @Test
+    @Slow
     void aSlowClientSlowsTheEndpointDownThroughAStage() throws Exception {
         AtomicLong sent = new AtomicLong();
         ReceivedBody body = download(forwarding(
@@ -474,6 +476,7 @@ class StagesAndRespondersTest {
     }
 
     @Test
+    @Slow
     void aClientThatDoesNotReadStopsTheResponderAndSoItsOwnUpload() throws Exception {
         RawClient client = responding(call -> {
             call.sendHead(200, List.of(), HUGE);

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.WebSocketClient;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Endpoints join and leave, and routes and listeners change. Nothing may fail or close, and all bytes must arrive.
  */
 @Timeout(180)
+@Slow
 class SwapTest {
     private static final int SWAPS = TestSize.of(200, 1000);
     private static final int WEB_SOCKETS = 100;

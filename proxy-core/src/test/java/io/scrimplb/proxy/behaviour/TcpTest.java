@@ -13,6 +13,7 @@ import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -197,6 +198,7 @@ class TcpTest {
     }
 
     @EveryTransport
+    @Slow
     void aClientThatStopsReadingStopsTheEndpoint(Transport transport) throws Exception {
         long size = 64L << 20;
         AtomicLong written = new AtomicLong();
@@ -214,6 +216,7 @@ class TcpTest {
     }
 
     @EveryTransport
+    @Slow
     void anEndpointThatStopsReadingStopsTheClient(Transport transport) throws Exception {
         long size = 64L << 20;
         CountDownLatch read = new CountDownLatch(1);

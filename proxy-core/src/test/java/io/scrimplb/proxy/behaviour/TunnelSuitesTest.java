@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import io.scrimplb.testing.Slow;
 import org.junit.jupiter.api.Nested;
 
 /** Runs behaviour tests with all endpoints behind a tunnel. */
@@ -12,6 +13,7 @@ class TunnelSuitesTest {
     }
 
     @Nested
+    @Slow
     class Grpc extends GrpcTest {
         {
             proxy.throughTunnel();
@@ -26,6 +28,7 @@ class TunnelSuitesTest {
     }
 
     @Nested
+    @Slow
     class EarlyAnswers extends EarlyAnswerTest {
         {
             proxy.throughTunnel();

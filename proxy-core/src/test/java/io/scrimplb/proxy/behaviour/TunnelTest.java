@@ -23,6 +23,7 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -327,6 +328,7 @@ final class TunnelTest {
     }
 
     @Test
+    @Slow
     void eightyStalledDownloadsDoNotDelayASmallRequest() throws Exception {
         backend();
         AtomicLong written = new AtomicLong();

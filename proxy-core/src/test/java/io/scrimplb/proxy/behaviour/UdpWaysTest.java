@@ -23,6 +23,7 @@ import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
+import io.scrimplb.testing.Slow;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -91,6 +92,7 @@ class UdpWaysTest {
     }
 
     @Test
+    @Slow
     void aFloodLeavesABackendItsFlowInUseRoomForNewClientsAndStreamsForTcp() throws Exception {
         ProxyEngine engine = engine();
         TestTunnel tunnel = proxy.with(new TestTunnel(engine.tunnels()));

@@ -15,6 +15,7 @@ import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ReceivedBody;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -386,6 +387,7 @@ class VersionPairsTest {
     // ---- Speed
 
     @Test
+    @Slow
     void aClientThatStopsReadingStopsTheEndpoint() throws Exception {
         AtomicLong written = new AtomicLong();
         long size = 20L << 20;
@@ -404,6 +406,7 @@ class VersionPairsTest {
     }
 
     @Test
+    @Slow
     void anEndpointThatStopsReadingStopsTheClient() throws Exception {
         CountDownLatch read = new CountDownLatch(1);
         long size = 64L << 20;

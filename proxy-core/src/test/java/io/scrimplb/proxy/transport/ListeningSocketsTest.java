@@ -10,6 +10,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -130,6 +131,7 @@ class ListeningSocketsTest {
 
     @ParameterizedTest
     @EnumSource(SocketApi.class)
+    @Slow
     void ofThoseThatBindAPortAtTheSameTimeAtMostOneGetsIt(SocketApi api) throws Exception {
         int rivals = 4;
         List<EventLoops> all = new ArrayList<>();

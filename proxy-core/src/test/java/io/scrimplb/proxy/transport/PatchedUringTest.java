@@ -11,6 +11,7 @@ import io.netty.channel.uring.IoUringServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.ThreadAwareExecutor;
 import io.netty.util.internal.CleanableDirectBuffer;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Timeout;
 
 /** The fault is a race. Without the workaround, about one loop in a thousand shows it on a busy machine. */
 @Timeout(180)
+@Slow
 final class PatchedUringTest {
     private static final int ROUNDS = TestSize.of(250, 1_000);
     private static final int LOOPS = 4;

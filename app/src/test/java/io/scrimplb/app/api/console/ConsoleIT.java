@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.ApplicationFlag;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -31,6 +32,7 @@ import org.yaml.snakeyaml.Yaml;
  */
 @Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
+@Slow
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=document.title='owned'>";
     private static final String ANNA = "Authorization: Basic YW5uYTpvcGVuIHNlc2FtZQ==\r\n";

@@ -18,6 +18,7 @@ import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.testing.Slow;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -244,6 +245,7 @@ class BansTest {
     }
 
     @Test
+    @Slow
     void aFullListRefusesMoreAndReachesANewLoadBalancerBeforeItIsReady() throws Exception {
         Balancer a = new Balancer('a');
         List<Network> all = IntStream.range(0, Bans.MAX_BANS)

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.RateLimit;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.testing.Slow;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -116,6 +117,7 @@ class SharedRateLimitsTest {
         "10,60,10,120,true",
         "10,60,3,120,false"
     })
+    @Slow
     void theSumIsWithinAFifthOfTheLimitFiveSecondsAfterEachShift(
             int requests, int per, int burst, int measured, boolean header) {
         byHeader = header;
@@ -186,6 +188,7 @@ class SharedRateLimitsTest {
     /** The flood is at the operator's limit, at that of the same tenant, or at that of another one. */
     @ParameterizedTest
     @CsvSource({"'','',1000", "'',evil,1", "shop,evil,1", "shop,'',1"})
+    @Slow
     void aFloodOfClientsNeitherHidesAGreedyOneNorMakesMessagesLarger(String victim, String flooded, int floodBurst) {
         start(new RateLimitSpec(100, SECOND).of(victim), new RateLimitSpec(floodBurst, SECOND).of(flooded));
         eachStep = () -> fleet.forEach(

@@ -12,6 +12,7 @@ import io.scrimplb.app.feature.peers.Topic;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.ChallengeSpec;
+import io.scrimplb.testing.Slow;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -182,6 +183,7 @@ class CertificateSharingTest {
     }
 
     @Test
+    @Slow
     void ignoredCertificatesAreNotRequestedWithoutPause() {
         LoadBalancer a = loadBalancer("a");
         LoadBalancer b = loadBalancer("b");

@@ -3,6 +3,7 @@ package io.scrimplb.app.edge.acme;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.state.StateDirectory;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -127,6 +128,7 @@ class CertificateStoreTest {
     }
 
     @Test
+    @Slow
     void theOldestRejectedCertificatesAreForgotten() {
         CertificateStore store = new CertificateStore(new StateDirectory(directory));
         IssuedCertificate here = authority.issue("shop.example.com", NOW, NOW.plusSeconds(60));

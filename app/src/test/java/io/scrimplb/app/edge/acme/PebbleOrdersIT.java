@@ -10,6 +10,7 @@ import io.scrimplb.app.feature.metrics.AppMetrics;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -29,6 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Orders from a real authority, without the proxy. */
 @Timeout(600)
+@Slow
 class PebbleOrdersIT {
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(60);
     private static final String HOST = "shop.example.test";

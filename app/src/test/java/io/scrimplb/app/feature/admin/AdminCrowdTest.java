@@ -3,6 +3,7 @@ package io.scrimplb.app.feature.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.StartException;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -19,6 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Other clients must not block health checks: an orchestrator restarts a load balancer whose check fails. */
 @Timeout(60)
+@Slow
 class AdminCrowdTest {
     private static final int CROWD = 200;
     private static final int QUESTIONS = 20;

@@ -13,6 +13,7 @@ import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -73,6 +74,7 @@ class ClusterBootstrapTest {
     }
 
     @Test
+    @Slow
     void theFirstAndTheLatestSecretsAreKeptAndTheFirstStillMakesCookies() throws Exception {
         ScrimpConfig config = start("");
         ClusterIdentity identity = ClusterIdentity.ofLoadBalancer(config);

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The promises of the orchestrator, in seeded simulations. {@code -Dscrimp.test.seeds=N} runs more of them. */
 class PromisesTest {
-    private static final int SEEDS = Integer.getInteger("scrimp.test.seeds", TestSize.of(6, 20));
+    private static final int SEEDS = Integer.getInteger("scrimp.test.seeds", TestSize.of(2, 20));
     private static final List<String> WORK =
             IntStream.range(0, 40).mapToObj(i -> "member" + i).toList();
 

@@ -33,6 +33,7 @@ import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -267,6 +268,7 @@ class LeaseServiceTest {
     }
 
     @Test
+    @Slow
     void theRegularComparisonGoesOnAfterAnError() throws Exception {
         announce(request(8081, Claims.UNLIMITED, "blog.test"));
         stop();

@@ -22,7 +22,7 @@ class LeaseSharingTest {
     private static final LeasedApplication BLOG = SimulatedBalancers.application("blog", "10.0.0.7");
 
     static IntStream seeds() {
-        return IntStream.range(0, TestSize.of(10, 40));
+        return IntStream.range(0, TestSize.of(4, 40));
     }
 
     /** One message in ten is lost, and each load balancer is now and then down for up to three minutes. */

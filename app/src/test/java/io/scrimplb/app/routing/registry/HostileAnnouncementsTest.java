@@ -10,6 +10,7 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.testing.LiveHeap;
 import io.scrimplb.testing.RefusingAddress;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures heap and time for random announcements of the maximum size, from members with join tokens. */
 @Timeout(120)
+@Slow
 class HostileAnnouncementsTest {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(120)
 class IncrementalRegistryTest {
 
-    private static final int STEPS = TestSize.of(400, 3_000);
+    private static final int STEPS = TestSize.of(250, 3_000);
     private static final List<String> DOMAINS = List.of("a.test", "b.test", "c.test", "x.a.test", "*.a.test");
     private static final List<String> SETTINGS = List.of(
             "{}",

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Checks invariants after each step of random joins, leaves, edits, suspicions, network failures and pauses. */
 @Timeout(60)
 class RegistryRandomWalkTest {
-    private static final int STEPS = TestSize.of(300, 1_500);
+    private static final int STEPS = TestSize.of(150, 1_500);
 
     @ParameterizedTest(name = "seed {0}")
     @ValueSource(longs = {1, 2, 3, 42, 20261121})

@@ -12,6 +12,7 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.testing.Slow;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -337,6 +338,7 @@ class RegistryRoutingTest {
 
     @Test
     @Timeout(180)
+    @Slow
     void aHundredApplicationsOnEachOfThreeHundredMembersAreServed() {
         Application[] hundred = new Application[100];
         for (int i = 0; i < hundred.length; i++) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.RolloutSettings;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -60,6 +61,7 @@ class CanarySimulationTest {
 
     @ParameterizedTest
     @MethodSource("cases")
+    @Slow
     void theVerdictIsNearlyAlwaysRight(Case version) {
         RolloutSettings settings = SimulatedBalancer.automatic();
         int[] usual = buckets(1);

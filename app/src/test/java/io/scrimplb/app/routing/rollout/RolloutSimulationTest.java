@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(120)
 class RolloutSimulationTest {
-    private static final int SEEDS = TestSize.of(150, 1_000);
+    private static final int SEEDS = TestSize.of(60, 1_000);
     private static final int SECONDS = 120;
     private static final int BALANCERS = 3;
     private static final List<String> VERSIONS = List.of("1.0.1", "1.0.2", "1.1.0", "1.1.1", "2.0.0", "0.9.0");

@@ -7,6 +7,7 @@ import io.scrimplb.app.config.ApplicationVersion;
 import io.scrimplb.app.config.RolloutSettings.Prefer;
 import io.scrimplb.proxy.spec.SplitSpec;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import io.scrimplb.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -544,6 +545,7 @@ class RolloutsTest {
     }
 
     @Test
+    @Slow
     void notesAboutUnknownApplicationsAreLimitedAndForgotten() {
         RolloutState state = RolloutState.first(ApplicationVersion.of("1"), 1);
         for (int i = 0; i < 2 * Rollouts.MAX_EXPECTED; i++) {

@@ -11,6 +11,7 @@ import io.scrimplb.app.store.Edits;
 import io.scrimplb.app.store.Revision;
 import io.scrimplb.app.store.SaveResult;
 import io.scrimplb.app.store.StoreException;
+import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -63,6 +64,7 @@ final class SharedDocumentsTest {
     }
 
     @Test
+    @Slow
     void aThousandDocumentsReachALoadBalancerThatJoinsInSeconds() {
         a.start();
         cluster.run(5_000);

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * <p>More histories with {@code -Dscrimp.histories=10000}; one again with {@code -Dscrimp.seed=N}.
  */
 final class StoreHistoryTest {
-    private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(30, 60));
+    private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(12, 60));
     private static final int STEPS = 50;
 
     /** Each write adds a key of its own. */

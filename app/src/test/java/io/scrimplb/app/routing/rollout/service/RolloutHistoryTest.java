@@ -8,6 +8,7 @@ import io.scrimplb.app.feature.peers.SimulatedFleet.Host;
 import io.scrimplb.app.routing.rollout.RolloutAction;
 import io.scrimplb.app.routing.rollout.service.SimulatedSite.Backend;
 import io.scrimplb.app.routing.rollout.service.SimulatedSite.Balancer;
+import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(3_600)
 class RolloutHistoryTest {
-    private static final int HISTORIES = Integer.getInteger("scrimp.histories", 40);
+    private static final int HISTORIES = Integer.getInteger("scrimp.histories", TestSize.of(10, 40));
     private static final int FIRST_SEED = Integer.getInteger("scrimp.test.seed", 0);
     private static final int STEPS = 14;
 
