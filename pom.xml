@@ -62,7 +62,7 @@
       leaked one was last used, set targetRecords to 4; that takes a fifth more time. To see where a buffer was released that is
       used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
-    <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading</scrimp.test.jvm>
+    <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
     <scrimp.test.full>false</scrimp.test.full>
     <!-- What tests print goes to target/*-reports, and Maven names only the classes that fail. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>

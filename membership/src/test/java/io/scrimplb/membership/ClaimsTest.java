@@ -17,6 +17,7 @@ class ClaimsTest {
         "*.example.com, *.example.com, true",
         "*.example.com, *.a.example.com, true",
         "*.example.com, example.com, false",
+        "*.example.com, .example.com, false",
         "*.example.com, notexample.com, false",
         "*.example.com, *.com, false",
         "*.example.com, *, false",
@@ -61,6 +62,53 @@ class ClaimsTest {
         assertThat(new Claims(List.of(), List.of(PortRange.of(443))).allowsAddress(address("10.0.0.7")))
                 .isFalse();
         assertThat(Claims.UNLIMITED.allowsAddress(address("10.0.0.7"))).isTrue();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+            ''                  | ''      | true  | ''
+            *                   | 1-65535 | true  | ''
+            *                   | 8000-8009 | false | :8000-8009
+            b.test a.test b.test | 1-65535 | false | a.test,b.test
+            """)
+    void onlyAHolderWithoutLimitsActsForTheOperatorAndOthersCountByTheirLimits(
+            String domains, String ports, boolean operator, String tenant) {
+        assertThat(claims(domains, ports).isOperator()).isEqualTo(operator);
+        assertThat(claims(domains, ports).tenant()).isEqualTo(tenant);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "*, 1-65535, 443, true",
+        "*, 8000-8009, 443, false",
+        "a.test, 1-65535, 5432, false",
+        "a.test, '', 5432, false",
+        "a.test, 1-9999, 5432, true",
+        "a.test, 1-9999, 80, false",
+        "a.test, 1-9999, 443, false"
+    })
+    void aHolderOfDomainsTakesAWholePortOnlyIfItIsNamedAndNotOneOfTheWeb(
+            String domains, String ports, int port, boolean allowed) {
+        assertThat(claims(domains, ports).allowsWholePort(port)).isEqualTo(allowed);
+    }
+
+    @Test
+    void theNarrowerRuleIsTheMoreSpecificOne() {
+        assertThat(List.of("other.test", "*", "* *.test", "*.b.test", "a.b.test"))
+                .map(domains -> claims(domains, "").specificity("a.b.test"))
+                .startsWith(0)
+                .isSorted()
+                .doesNotHaveDuplicates();
+        assertThat(claims("*", "").specificity("*")).isEqualTo(Claims.UNLIMITED.specificity("*"));
+    }
+
+    private static Claims claims(String domains, String ports) {
+        String[] ends = ports.split("-");
+        return new Claims(
+                domains.isEmpty() ? List.of() : List.of(domains.split(" ")),
+                ports.isEmpty()
+                        ? List.of()
+                        : List.of(new PortRange(Integer.parseInt(ends[0]), Integer.parseInt(ends[1]))));
     }
 
     private static AddressRange range(String text) {

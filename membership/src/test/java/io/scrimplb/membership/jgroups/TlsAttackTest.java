@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.testing.Slow;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ class TlsAttackTest extends AttackTest {
     }
 
     @Test
+    @Slow
     void strangersFailInTheHandshake() throws Exception {
         Map<String, SSLEngine> engines = new LinkedHashMap<>();
         engines.put("no certificate", engine(null, "TLSv1.3", "scrimp-cluster"));

@@ -13,6 +13,7 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ReceivedBody;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Timeout;
@@ -34,7 +35,7 @@ class BodyTest {
 
     static Stream<Arguments> sizes() {
         return Stream.of(Transport.NIO, Transport.EPOLL, Transport.IO_URING)
-                .flatMap(transport -> Stream.of(0, 1, 4 << 10, 64 << 10, 1 << 20, 50 << 20)
+                .flatMap(transport -> Stream.of(0, 1, 4 << 10, 64 << 10, 1 << 20, TestSize.of(6, 50) << 20)
                         .flatMap(size ->
                                 Stream.of(Arguments.of(transport, size, false), Arguments.of(transport, size, true))));
     }

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.Condition;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.DenySpec;
@@ -105,6 +107,9 @@ class ConditionTest {
         clients=127.0.0.0/8       | GET /                     |                  | 403
         clients=10.0.0.0/8        | GET /                     | X-Forwarded-For: 10.0.0.1 | 200
         X-Kind=bot*               | GET /                     | x_kind: Bot/1    | 403
+        X-Kind=bot*               | GET /                     | X-Kind: bot      | 403
+        X-Kind=bot                | GET /                     | X-Kind: cat      | 200
+        methods=DELETE            | delete /                  |                  | 403
         X-Kind=*                  | GET /                     |                  | 200
         X-Kind=bot                | GET /                     | X-Kind: robot    | 200
         """)
@@ -123,10 +128,16 @@ class ConditionTest {
         paths=/api                | GET /api/..%3b/admin      |                  | 400
         paths=/api                | GET /api%2fx              |                  | 400
         paths=/api                | GET /admin/../api         |                  | 400
+        exact=/health             | GET /health               |                  | 200
+        exact=/health             | GET /HEALTH               |                  | 403
+        exact=/health             | GET /health/              |                  | 403
+        methods=OPTIONS           | options /                 |                  | 403
+        suffixes=.php             | GET /a.php/x              |                  | 200
+        suffixes=.css             | GET /.php/a.css           |                  | 403
         suffixes=.css             | GET /a.css                |                  | 200
         suffixes=.css             | GET /admin.php/a.css      |                  | 403
-suffixes=.css             | GET /a.css/admin          |                  | 403
-suffixes=.css             | GET /admin;.css           |                  | 403
+        suffixes=.css             | GET /a.css/admin          |                  | 403
+        suffixes=.css             | GET /admin;.css           |                  | 403
         suffixes=.css             | GET /admin%3f.css         |                  | 403
         X-Key=secret              | GET /                     | x-key: secret    | 200
         X-Key=secret              | GET /                     | X-Key: Secret    | 403
@@ -180,6 +191,22 @@ suffixes=.css             | GET /admin;.css           |                  | 403
                 List.of(when(parts, new DenySpec(List.of("127.0.0.0/8")))), null, new ClientRates());
 
         assertThat(chain.admits(InetAddress.getLoopbackAddress(), host)).isEqualTo(admitted);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "domains=open.test, open.test, false",
+        "domains=open.test, closed.test, true",
+        "domains=open.test paths=/public, open.test, true",
+        "domains=open.test clients=10.0.0.0/8, open.test, true",
+        "domains=open.test, other.example, false"
+    })
+    void aHandshakeAsksForAClientCertificateIfAnyRequestForItsHostMayNeedOne(String unless, String host, boolean asks) {
+        FilterSpec certificate = new ClientCertificateSpec(List.of(TestAuthority.SHARED.certificate()));
+        FilterSpec filter = new ConditionalSpec(condition("domains=*.test"), List.of(condition(unless)), certificate);
+
+        assertThat(FilterChain.compile(List.of(filter), null, new ClientRates()).needsClientCertificate(host))
+                .isEqualTo(asks);
     }
 
     @Test

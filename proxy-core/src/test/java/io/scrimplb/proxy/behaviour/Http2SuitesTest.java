@@ -3,9 +3,7 @@ package io.scrimplb.proxy.behaviour;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.testing.Slow;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.params.provider.Arguments;
 
 /** Runs the behaviour tests with HTTP/2 clients. Leaves out tests that have no meaning in HTTP/2 or an own version elsewhere. */
 class Http2SuitesTest {
@@ -16,12 +14,12 @@ class Http2SuitesTest {
             proxy.overHttp2();
         }
 
-        static Stream<Arguments> sizes() {
-            return Stream.of(Transport.EPOLL, Transport.IO_URING)
-                    .flatMap(transport -> Stream.of(0, 64 << 10, 3 << 20)
-                            .flatMap(size -> Stream.of(
-                                    Arguments.of(transport, size, false), Arguments.of(transport, size, true))));
-        }
+        /** VersionPairsTest has these two. */
+        @Override
+        void anUploadArrivesWhole(Transport transport, int size, boolean chunked) {}
+
+        @Override
+        void aDownloadArrivesWhole(Transport transport, int size, boolean chunked) {}
 
         /** It counts the bytes of HTTP/1.1, and a reset stream drops what has not been sent yet. */
         @Override
@@ -157,6 +155,10 @@ class Http2SuitesTest {
         /** In HTTP/2, the number of streams is limited instead. */
         @Override
         void pipelinedRequestsBehindASlowOneAreNotReadWithoutBound(Transport transport) {}
+
+        /** VersionPairsTest has it. */
+        @Override
+        void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) {}
 
         /** See Http2FlowTest for windows. */
         @Override

@@ -16,6 +16,7 @@ import io.scrimplb.proxy.partners.ReceivedBody;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.time.Duration;
@@ -193,7 +194,7 @@ class VersionPairsTest {
                     200, digest + " " + exchange.head().first("Content-Length").orElse("none"));
         }));
 
-        for (int size : new int[] {0, 1, 20_000, BIG}) {
+        for (int size : new int[] {0, 1, 20_000, TestSize.of(2 << 20, BIG)}) {
             client.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: " + size);
             String sent = BodyBytes.write(client.out(), SEED, size);
             assertThat(client.response().text()).isEqualTo(sent + " " + size);
@@ -213,7 +214,7 @@ class VersionPairsTest {
             body(exchange, Integer.parseInt(asked[0]), asked[1].equals("chunked"));
         }));
 
-        for (int size : new int[] {0, 1, 20_000, BIG}) {
+        for (int size : new int[] {0, 1, 20_000, TestSize.of(2 << 20, BIG)}) {
             for (String form : List.of("length", "chunked")) {
                 RawResponse response = client.get("a.test", "/" + size + "/" + form);
                 assertThat(response.complete()).isTrue();

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +78,14 @@ final class FilterChainTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("more than 100 headers");
         assertThat(FilterChain.fault(removing(0, most + 1))).contains("more than 100 headers");
+    }
+
+    @Test
+    void aRewriteCannotPutALineBreakOrABlankIntoTheHost() {
+        for (String host : List.of("a.test\r\nX-Admin: 1", "a b")) {
+            assertThat(FilterChain.fault(new RewriteSpec(List.of(), false, "", host)))
+                    .contains("host");
+        }
     }
 
     @Test
