@@ -3,6 +3,7 @@
 import argparse
 import json
 import os
+import shutil
 import signal
 import sys
 import tempfile
@@ -13,6 +14,7 @@ from typing import TypeVar
 
 import auth
 import chart
+import endurance
 import first_seconds
 import growth
 import idle
@@ -119,6 +121,11 @@ def _parser() -> argparse.ArgumentParser:
     everything.set_defaults(command=_all)
     _add_programs(everything)
     everything.add_argument("--out", default="results.json", help="file for the figures of speed (default %(default)s)")
+
+    lasting = commands.add_parser("endurance", help="files, logins, a tunnel, HTTP/3, deploys and replacements for long")
+    lasting.set_defaults(command=_endurance)
+    _add_jars(lasting)
+    lasting.add_argument("--minutes", type=_positive, default=30, help="(default %(default)s)")
 
     drawing = commands.add_parser("chart", help="print an earlier measurement as SVG")
     drawing.set_defaults(command=_chart)
@@ -281,6 +288,13 @@ def _all(options: argparse.Namespace) -> None:
 
 def _table(options: argparse.Namespace) -> None:
     _say(options.table(tools.java(options.java), dict(_jars(options)), _say))
+
+
+def _endurance(options: argparse.Namespace) -> None:
+    for _, jar in _jars(options):
+        directory = Path(tempfile.mkdtemp(prefix="scrimp-endurance-"))
+        endurance.run(tools.java(options.java), jar, options.minutes, directory, _say)
+        shutil.rmtree(directory)
 
 
 def _compare(plan: Plan, out: Path) -> dict:

@@ -12,6 +12,7 @@ PACKAGES = {
     "caddy": "caddy",
     "traefik": None,
     "wrk": "wrk",
+    "curl": "curl",
     "git": "git",
     "ip": "iproute2",
     "gunicorn": "gunicorn",

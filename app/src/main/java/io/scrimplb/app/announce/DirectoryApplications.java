@@ -6,6 +6,7 @@ import io.scrimplb.app.config.ApplicationDirectoryWatcher;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.SavedStates;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -39,6 +40,7 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     private final ApplicationDirectory directory;
+    private final Optional<SavedStates> files;
     private final Worker worker;
     private volatile Optional<ApplicationDirectoryWatcher> watcher = Optional.empty();
 
@@ -46,7 +48,8 @@ final class DirectoryApplications implements ApplicationSource {
     private final Map<String, Vanished> vanished = new TreeMap<>();
     private ApplicationDirectory.Reading last = new ApplicationDirectory.Reading(List.of(), List.of(), List.of());
 
-    DirectoryApplications(ApplicationDirectory directory, Worker worker) {
+    DirectoryApplications(ApplicationDirectory directory, Optional<SavedStates> files, Worker worker) {
+        this.files = files;
         this.directory = directory;
         this.worker = worker;
     }
@@ -71,7 +74,7 @@ final class DirectoryApplications implements ApplicationSource {
 
     @Override
     public void start(Consumer<Contents> consumer) {
-        watcher = Optional.of(ApplicationDirectoryWatcher.start(directory, reading -> read(reading, consumer)));
+        watcher = Optional.of(ApplicationDirectoryWatcher.start(directory, files, reading -> read(reading, consumer)));
     }
 
     synchronized void read(ApplicationDirectory.Reading reading, Consumer<Contents> consumer) {

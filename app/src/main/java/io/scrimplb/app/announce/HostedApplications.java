@@ -70,8 +70,8 @@ public final class HostedApplications {
         this.configured = new ConfiguredApplications(loaded);
         sources.add(configured);
         loaded.applicationDirectory()
-                .ifPresent(
-                        directory -> sources.add(new DirectoryApplications(directory, Worker.named("removed-files"))));
+                .ifPresent(directory ->
+                        sources.add(new DirectoryApplications(directory, files, Worker.named("removed-files"))));
         Optional<AddedApplications> added =
                 files.map(own -> new AddedApplications(own, Worker.named("added-applications")));
         added.ifPresent(sources::add);

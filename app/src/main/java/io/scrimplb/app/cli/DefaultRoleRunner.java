@@ -51,6 +51,7 @@ final class DefaultRoleRunner implements RoleRunner {
 
     @Override
     public int runDemo() {
+        Main.logOnlyWarnings();
         return run(signals -> signals.await(Demo.start(out)));
     }
 

@@ -46,6 +46,11 @@ public final class Main {
         setDefault(UNUSED_CONVERTERS, "java.sql.*,java.time.*");
     }
 
+    /** For a command that tells what happens in its own words. It has an effect only before the first logger is made. */
+    static void logOnlyWarnings() {
+        setDefault("org.slf4j.simpleLogger.defaultLogLevel", "warn");
+    }
+
     private static void setDefault(String property, String value) {
         if (System.getProperty(property) == null) {
             System.setProperty(property, value);

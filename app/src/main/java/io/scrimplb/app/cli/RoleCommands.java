@@ -122,7 +122,7 @@ record RoleCommands(CommandContext context) {
                 "Runs a load balancer and two small backends on this machine.",
                 "",
                 "Example:  scrimp demo",
-                "It prints a URL to try. Ctrl-C ends it.");
+                "It prints a URL to try and one thing to break, and sends a few requests of its own. Ctrl-C ends it.");
         return CommandSpecs.runs(spec, () -> context.roles().runDemo());
     }
 

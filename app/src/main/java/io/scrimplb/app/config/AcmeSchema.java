@@ -59,8 +59,7 @@ final class AcmeSchema {
     static final Key<Boolean> CHECK = Key.of(
                     "check",
                     ScalarTypes.BOOLEAN,
-                    "Checks before an order that the name leads to this load balancer. Set it to false behind a CDN"
-                            + " or another proxy.")
+                    "Checks before an order that the name leads to this load balancer, directly or through a CDN.")
             .defaultsTo("true");
     static final Key<Integer> HTTP_PORT = Key.of(
                     "http-port",

@@ -103,10 +103,12 @@ public final class ApplicationDirectory {
     /**
      * The content of one file. Has no applications if there are problems.
      *
+     * @param text what the applications were read from; empty if there are none
      * @param named other files that it names and that were read
      */
     record FileReading(
             Path file,
+            String text,
             List<Path> named,
             List<Located> applications,
             List<ConfigProblem> problems,
@@ -245,16 +247,25 @@ public final class ApplicationDirectory {
 
     FileReading read(Path file) {
         ProblemList problems = new ProblemList();
+        Optional<String> text = SourceFile.read(
+                file,
+                it -> ContainedFile.open(directory, it, MAX_FILE_BYTES),
+                new ValueOrigin.InFile(file.toString(), 0, 0),
+                "",
+                problems);
+        return read(file, text, problems);
+    }
+
+    /** As if the file had this text. */
+    FileReading read(Path file, String text) {
+        return read(file, Optional.of(text), new ProblemList());
+    }
+
+    private FileReading read(Path file, Optional<String> source, ProblemList problems) {
         String name = file.toString();
         List<Values> decoded = new ArrayList<>();
         InlinedFiles inlined = InlinedFiles.within(directory, problems);
-        SourceFile.read(
-                        file,
-                        it -> ContainedFile.open(directory, it, MAX_FILE_BYTES),
-                        new ValueOrigin.InFile(name, 0, 0),
-                        "",
-                        problems)
-                .flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
+        source.flatMap(text -> new DocumentParser(name, problems).parse(text, DocumentParser.isYaml(name)))
                 .map(node -> Substitution.withoutEnvironment(problems).apply(node))
                 .map(inlined::apply)
                 .ifPresent(root -> decode(root, new SchemaReader(problems, ApplicationDirectory::typeOf), decoded));
@@ -262,7 +273,7 @@ public final class ApplicationDirectory {
         decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
         decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
         if (!problems.isEmpty()) {
-            return new FileReading(file, List.of(), List.of(), problems.list(), List.of());
+            return new FileReading(file, "", List.of(), List.of(), problems.list(), List.of());
         }
         List<String> warnings = new ArrayList<>();
         List<Located> located = new ArrayList<>();
@@ -275,7 +286,7 @@ public final class ApplicationDirectory {
                     .ifPresent(authorities -> named.add(authorities.file()));
             located.addAll(Located.of(values, allowed));
         }
-        return new FileReading(file, named, located, List.of(), warnings);
+        return new FileReading(file, source.orElse(""), named, located, List.of(), warnings);
     }
 
     /** If two files have different applications with the same name, the first file wins. */

@@ -2,6 +2,7 @@ package io.scrimplb.app.config;
 
 import io.scrimplb.app.config.ApplicationDirectory.Reading;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.SavedStates;
 import java.io.IOException;
 import java.nio.file.ClosedWatchServiceException;
 import java.nio.file.FileSystems;
@@ -10,6 +11,7 @@ import java.nio.file.WatchKey;
 import java.nio.file.WatchService;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -37,6 +39,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
 
     private final ApplicationDirectory directory;
     private final DirectoryScan scan;
+    private final Optional<LastValidFiles> lastValid;
     private final Consumer<Reading> consumer;
     private final Optional<WatchService> events;
     private final Worker worker = Worker.named("application-directory");
@@ -44,18 +47,28 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
     /** The last reading that the consumer accepted. */
     private Reading last;
 
-    private ApplicationDirectoryWatcher(ApplicationDirectory directory, Consumer<Reading> consumer) {
+    private ApplicationDirectoryWatcher(
+            ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
+        this.lastValid = files.map(LastValidFiles::new);
         this.directory = directory;
-        this.scan = new DirectoryScan(directory, Clock.systemUTC());
+        this.scan = new DirectoryScan(
+                directory,
+                Clock.systemUTC(),
+                lastValid.map(LastValidFiles::read).orElse(Map.of()));
         this.consumer = consumer;
         this.events = watchService();
         register();
         this.last = scan.scan();
     }
 
-    /** Starts to watch a directory, which need not exist yet. */
-    public static ApplicationDirectoryWatcher start(ApplicationDirectory directory, Consumer<Reading> consumer) {
-        ApplicationDirectoryWatcher watcher = new ApplicationDirectoryWatcher(directory, consumer);
+    /**
+     * Starts to watch a directory, which need not exist yet.
+     *
+     * @param files keep the last valid content of each file for the next start; empty without a state directory
+     */
+    public static ApplicationDirectoryWatcher start(
+            ApplicationDirectory directory, Optional<SavedStates> files, Consumer<Reading> consumer) {
+        ApplicationDirectoryWatcher watcher = new ApplicationDirectoryWatcher(directory, files, consumer);
         consumer.accept(watcher.last);
         watcher.worker.every(GATHER, watcher::poll);
         return watcher;
@@ -71,6 +84,7 @@ public final class ApplicationDirectoryWatcher implements AutoCloseable {
 
     /** If the consumer fails, it gets the same reading again after the next scan. */
     private void poll() {
+        lastValid.ifPresent(files -> files.save(scan.validTexts()));
         try {
             await();
             register();

@@ -45,12 +45,15 @@ final class DirectoryScan {
     private final ApplicationDirectory directory;
     private final Clock clock;
     private Map<String, KnownFile> known = new TreeMap<>();
+    private Map<String, String> beforeRestart;
     private boolean unsettled;
     private boolean first = true;
     private String identity = "";
     private Optional<Instant> missingSince = Optional.empty();
 
-    DirectoryScan(ApplicationDirectory directory, Clock clock) {
+    /** @param beforeRestart the {@link #validTexts} of the process before this one */
+    DirectoryScan(ApplicationDirectory directory, Clock clock, Map<String, String> beforeRestart) {
+        this.beforeRestart = beforeRestart;
         this.directory = directory;
         this.clock = clock;
     }
@@ -87,6 +90,7 @@ final class DirectoryScan {
                 .forEach((name, file) -> next.put(name, scanFile(file, Optional.ofNullable(known.get(name)), now)));
         known = next;
         first = false;
+        beforeRestart = Map.of();
         // Kept if the directory cannot be listed: it may be a network share that leaves an empty directory behind.
         identity = listing.complete() ? listing.identity() : identity;
         return combined(
@@ -131,6 +135,16 @@ final class DirectoryScan {
         return new ConfigProblem(new ValueOrigin.InFile(directory.path().toString(), 0, 0), "", message);
     }
 
+    /** The last valid text of each file that has applications, by its path. */
+    Map<String, String> validTexts() {
+        Map<String, String> texts = new TreeMap<>();
+        known.values().stream()
+                .map(KnownFile::inForce)
+                .filter(reading -> !reading.applications().isEmpty())
+                .forEach(reading -> texts.put(reading.file().toString(), reading.text()));
+        return texts;
+    }
+
     /** Whether a file seems to be half written, so that the next scan should follow soon. */
     boolean isUnsettled() {
         return unsettled;
@@ -152,8 +166,10 @@ final class DirectoryScan {
             return new KnownFile(stamps, latest, latest, Optional.empty());
         }
         if (before.isEmpty()) {
-            // A new file has no valid content to keep, but may still be half written.
-            return settle(stamps, latest, new FileReading(file, List.of(), List.of(), List.of(), List.of()), now, now);
+            FileReading earlier = Optional.ofNullable(beforeRestart.get(file.toString()))
+                    .map(text -> directory.read(file, text))
+                    .orElse(new FileReading(file, "", List.of(), List.of(), List.of(), List.of()));
+            return settle(stamps, latest, earlier, now, now);
         }
         KnownFile earlier = before.get();
         boolean changed = !latest.equals(earlier.latest()) || !same;
@@ -171,7 +187,12 @@ final class DirectoryScan {
             return new KnownFile(stamps, latest, inForce, Optional.of(since));
         }
         FileReading kept = new FileReading(
-                latest.file(), List.of(), inForce.applications(), problems(latest, inForce), inForce.warnings());
+                latest.file(),
+                inForce.text(),
+                List.of(),
+                inForce.applications(),
+                problems(latest, inForce),
+                inForce.warnings());
         return new KnownFile(stamps, latest, kept, Optional.empty());
     }
 

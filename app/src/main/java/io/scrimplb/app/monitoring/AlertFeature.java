@@ -8,11 +8,14 @@ import io.scrimplb.app.feature.peers.Peers;
 import io.scrimplb.app.monitoring.alert.Alerts;
 import io.scrimplb.app.monitoring.fleet.AdminStatus;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.SavedState;
+import io.scrimplb.app.process.state.SavedStates;
 import java.time.Clock;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Runs {@link Alerts} while the configuration has a webhook. Without one, they have no thread and load no class. Thread-safe. */
 public final class AlertFeature implements Feature {
@@ -22,6 +25,7 @@ public final class AlertFeature implements Feature {
 
     private volatile Optional<Alerts> alerts = Optional.empty();
     private boolean running;
+    private @Nullable SavedState file;
 
     /** The parameters are those of {@link Alerts}. */
     public AlertFeature(
@@ -29,12 +33,16 @@ public final class AlertFeature implements Feature {
             Supplier<AlertConfig> config,
             Supplier<SharedConfig> shared,
             Peers peers,
+            SavedStates files,
             Function<String, Worker> workers,
             Clock clock) {
         this.config = config;
 
         this.startAlerts = () -> {
-            Alerts created = new Alerts(status, config, shared, peers, workers.apply("alerts"), clock);
+            if (file == null) {
+                file = files.file("alerts.jsonl", "the end of a problem is not reported after a restart");
+            }
+            Alerts created = new Alerts(status, config, shared, peers, file, workers.apply("alerts"), clock);
             created.start();
             alerts = Optional.of(created);
         };

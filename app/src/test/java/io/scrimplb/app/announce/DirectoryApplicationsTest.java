@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
 final class DirectoryApplicationsTest {
@@ -22,7 +23,7 @@ final class DirectoryApplicationsTest {
 
     private final ManualWorker worker = new ManualWorker();
     private final DirectoryApplications source =
-            new DirectoryApplications(new ApplicationDirectory(Path.of("unused")), worker);
+            new DirectoryApplications(new ApplicationDirectory(Path.of("unused")), Optional.empty(), worker);
     private final List<List<ApplicationConfig>> handed = new ArrayList<>();
 
     private void read(List<ConfigProblem> errors, ApplicationConfig... applications) {

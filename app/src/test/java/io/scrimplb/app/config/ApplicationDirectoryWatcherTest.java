@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.config.ApplicationDirectory.Reading;
+import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.SavedStates;
+import io.scrimplb.app.process.state.StateDirectory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,6 +15,8 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -31,9 +36,43 @@ class ApplicationDirectoryWatcherTest {
     private final List<Reading> told = new CopyOnWriteArrayList<>();
     private ApplicationDirectoryWatcher watcher;
 
+    @Test
+    void aBrokenFileKeepsItsLastValidContentOverRestartsUntilItIsDeleted(@TempDir Path state) throws Exception {
+        Path file = Files.writeString(directory.resolve("a.scrimp.yaml"), "{name: a, port: 1}");
+        Path saved = state.resolve("cluster/application-files.json");
+        runUntil(state, () -> Files.exists(saved));
+
+        Files.writeString(file, "{name: a, prot: 2}");
+        for (int restart = 0; restart < 2; restart++) {
+            ApplicationDirectory.Reading first = runUntil(state, () -> true);
+            assertThat(first.applications())
+                    .extracting(ApplicationConfig::applicationPort)
+                    .containsExactly(1);
+            assertThat(first.problems().toString()).contains("prot", "its last valid content stays in use");
+        }
+
+        Files.delete(file);
+        runUntil(state, () -> !Files.readString(saved).contains("a.scrimp.yaml"));
+        Files.writeString(file, "{name: a, prot: 2}");
+        assertThat(runUntil(state, () -> true).applications()).isEmpty();
+    }
+
+    /** One process from its start to its end. Returns its first reading. */
+    private ApplicationDirectory.Reading runUntil(Path state, Callable<Boolean> done) {
+        List<ApplicationDirectory.Reading> readings = new CopyOnWriteArrayList<>();
+        try (var files = new SavedStates(new StateDirectory(state), Worker::named);
+                var running = ApplicationDirectoryWatcher.start(
+                        new ApplicationDirectory(directory), Optional.of(files), readings::add)) {
+            await().atMost(Duration.ofSeconds(20)).until(done);
+        }
+        return readings.get(0);
+    }
+
     @AfterEach
     void close() {
-        watcher.close();
+        if (watcher != null) {
+            watcher.close();
+        }
     }
 
     @Test
@@ -116,7 +155,7 @@ class ApplicationDirectoryWatcherTest {
 
     @Test
     void callsTheConsumerAgainAfterAnException() throws Exception {
-        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(directory), reading -> {
+        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(directory), Optional.empty(), reading -> {
             told.add(reading);
             if (reading.applications().size() == 1) {
                 throw new IllegalStateException("deliberate, in a test");
@@ -132,7 +171,7 @@ class ApplicationDirectoryWatcherTest {
     @Test
     void repeatsAReadingThatTheConsumerFailedToHandle() throws Exception {
         List<Reading> taken = new CopyOnWriteArrayList<>();
-        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(directory), reading -> {
+        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(directory), Optional.empty(), reading -> {
             told.add(reading);
             if (told.size() == 2) {
                 throw new IllegalStateException("deliberate, in a test");
@@ -146,7 +185,7 @@ class ApplicationDirectoryWatcherTest {
     }
 
     private void watch(Path where) {
-        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(where), told::add);
+        watcher = ApplicationDirectoryWatcher.start(new ApplicationDirectory(where), Optional.empty(), told::add);
     }
 
     private Reading last() {

@@ -12,6 +12,7 @@ import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -33,7 +34,7 @@ class DirectoryScanTest {
 
     @BeforeEach
     void scanned() {
-        scan = new DirectoryScan(new ApplicationDirectory(directory), clock);
+        scan = new DirectoryScan(new ApplicationDirectory(directory), clock, Map.of());
     }
 
     @Test
@@ -129,7 +130,7 @@ class DirectoryScanTest {
     @Test
     void keepsTheApplicationsOfADirectoryThatCannotBeListed() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("apps.d"));
-        scan = new DirectoryScan(new ApplicationDirectory(apps), clock);
+        scan = new DirectoryScan(new ApplicationDirectory(apps), clock, Map.of());
         Files.writeString(apps.resolve("a.scrimp.json"), GOOD);
         scan.scan();
         Files.delete(apps.resolve("a.scrimp.json"));
@@ -256,7 +257,7 @@ class DirectoryScanTest {
 
     private Path appsWithOneFile() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("apps.d"));
-        scan = new DirectoryScan(new ApplicationDirectory(apps), clock);
+        scan = new DirectoryScan(new ApplicationDirectory(apps), clock, Map.of());
         Files.writeString(apps.resolve("a.scrimp.json"), GOOD);
         return apps;
     }

@@ -115,6 +115,22 @@ class AcmeIT {
         }
     }
 
+    @Test
+    void aNameThatLeadsElsewhereGetsItsCertificateOnceAProxyThereForwardsToTheLoadBalancer() throws Exception {
+        Path socat = Rig.find("socat", "socat");
+        // With a public address of its own, it can tell that the name's address is not its own.
+        fabric.output("lb1", "ip", "address", "add", "203.0.113.1/32", "dev", "lo");
+        Scrimp balancer = member("lb", "lb1", 1, "--app", "shop=8081," + HOST);
+        balancer.awaitLog("which is not one of the load balancers");
+        assertThat(pebble.log()).doesNotContain("orders in the db");
+
+        List<String> cdn = new ArrayList<>(fabric.on("lb2"));
+        cdn.addAll(List.of(socat.toString(), "TCP-LISTEN:80,fork", "TCP:" + fabric.address(1) + ":80"));
+        rig.program(Path.of("/usr/bin/env"), cdn.toArray(String[]::new));
+
+        Waiting.until("the certificate", () -> pebble.log().contains("Issued certificate"));
+    }
+
     private Scrimp balancer(String host, int number) throws IOException {
         Scrimp process = member("lb", host, number);
         process.awaitLog("load balancer ready");

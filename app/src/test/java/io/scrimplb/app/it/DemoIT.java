@@ -23,7 +23,7 @@ class DemoIT {
     final Rig rig = new Rig();
 
     @Test
-    void answersComeFromBothBackendsInTurnAndTermEndsItWithoutLeftovers(@TempDir Path temporary) throws Exception {
+    void bothBackendsAnswerACrashCostsNoRequestAndTermLeavesNothing(@TempDir Path temporary) throws Exception {
         long start = System.nanoTime();
         Scrimp demo = rig.scrimp("demo")
                 .jvm(Rig.smallJvmWith(Rig.WARM_UP, "-Djava.io.tmpdir=" + temporary))
@@ -38,9 +38,24 @@ class DemoIT {
         // On a busy machine, a backend can be slow at first, and the other one answers for it.
         Waiting.until("both answer in turn", () -> List.of("1212", "2121").contains(answers(port)));
 
+        demo.awaitStdout(said -> said.contains("Answers come from backend-1 and backend-2."), "its own traffic");
+
+        String crashed =
+                HttpClientConnection.get(port, "127.0.0.1:" + port, "/crash").body();
+        String other = crashed.contains("backend-1") ? "backend-2" : "backend-1";
+        demo.awaitStdout(said -> said.contains("has crashed"), "the crash");
+        Waiting.until(
+                "only the other one answers",
+                () -> demo.stdout().stream()
+                        .dropWhile(said -> !said.contains("has crashed"))
+                        .anyMatch(said -> said.contains("Answers come from " + other + ".")));
+        assertThat(demo.stdout())
+                .filteredOn(said -> said.contains("failed:"))
+                .allMatch(said -> said.endsWith("failed: 0."));
+
         demo.term();
         assertThat(demo.awaitExit(Duration.ofSeconds(20))).isZero();
-        assertThat(demo.stderr()).noneMatch(logged -> logged.contains("cluster is open"));
+        assertThat(demo.stderr()).noneMatch(logged -> logged.contains("cluster is open") || logged.contains(" INFO "));
         assertThat(demo.hasDescendants()).isFalse();
         try (var left = Files.list(temporary)) {
             assertThat(left).as("what is left in the temporary directory").isEmpty();

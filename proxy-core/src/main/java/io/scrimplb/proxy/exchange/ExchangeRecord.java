@@ -246,6 +246,7 @@ public final class ExchangeRecord {
                 cause,
                 about.requestId(),
                 request.userAgent(),
+                request.referer(),
                 tlsVersion(of)));
     }
 
@@ -309,6 +310,7 @@ public final class ExchangeRecord {
                 0,
                 cause,
                 requestId,
+                null,
                 null,
                 tlsVersion(of)));
     }

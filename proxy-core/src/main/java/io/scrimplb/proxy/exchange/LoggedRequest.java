@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.exchange;
 
-import io.scrimplb.proxy.http.HeaderField;
+import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
 import java.nio.charset.StandardCharsets;
@@ -19,8 +19,6 @@ final class LoggedRequest {
     /** Bytes of the path that are kept without an access log. */
     private static final int MAX_PATH = 256;
 
-    private static final int NONE = -1;
-
     /** Parameters of OAuth 2 and OpenID Connect. */
     private static final String TOKENS = "access_token|id_token|id_token_hint";
 
@@ -32,24 +30,29 @@ final class LoggedRequest {
     private int pathEnd;
     private int hostEnd;
     private int agentEnd;
+    private int refererEnd;
     private String protocol = "";
 
-    /** @param all whether to keep the whole target and the user agent, else only the beginning of the path without the query */
+    /** @param all whether to keep the whole target, the user agent and the referrer, else only the beginning of the path without the query */
     void take(RequestHead head, boolean all) {
         protocol = head.protocol();
         methodEnd = put(head, 0, head.methodEnd, 0);
         int end = all ? head.targetEnd : Math.min(head.pathEnd, head.pathStart + MAX_PATH);
         pathEnd = put(head, head.pathStart, end, methodEnd);
         hostEnd = put(head, head.hostStart, head.hostEnd, pathEnd);
-        agentEnd = NONE;
-        if (all) {
-            HeaderLines lines = head.lines;
-            for (int i = 0; i < lines.count; i++) {
-                if (lines.kind[i] == HeaderField.USER_AGENT) {
-                    agentEnd = put(head, lines.valueStart[i], lines.valueEnd[i], hostEnd);
-                }
+        agentEnd = all ? putHeader(head, "user-agent", hostEnd) : hostEnd;
+        refererEnd = all ? putHeader(head, "referer", agentEnd) : agentEnd;
+    }
+
+    /** Copies the last value of a header, if there is one. */
+    private int putHeader(RequestHead head, String name, int at) {
+        HeaderLines lines = head.lines;
+        for (int i = lines.count - 1; i >= 0; i--) {
+            if (Ascii.equals(head.bytes, lines.nameStart[i], lines.nameEnd[i], name)) {
+                return put(head, lines.valueStart[i], lines.valueEnd[i], at);
             }
         }
+        return at;
     }
 
     private int put(RequestHead head, int from, int to, int at) {
@@ -99,7 +102,13 @@ final class LoggedRequest {
 
     @Nullable
     String userAgent() {
-        return agentEnd == NONE ? null : text(hostEnd, agentEnd);
+        return agentEnd > hostEnd ? text(hostEnd, agentEnd) : null;
+    }
+
+    /** Without the secrets of a login. */
+    @Nullable
+    String referer() {
+        return refererEnd > agentEnd ? masked(text(agentEnd, refererEnd)) : null;
     }
 
     String protocol() {

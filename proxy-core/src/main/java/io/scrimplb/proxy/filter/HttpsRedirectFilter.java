@@ -7,15 +7,22 @@ import org.jspecify.annotations.Nullable;
 /** Redirects requests from http to https, except those whose route is served in clear text. */
 public final class HttpsRedirectFilter implements RequestFilter {
     private static final int HTTPS_PORT = 443;
+    private static final int UNPRIVILEGED_HTTP_PORT = 8080;
+    private static final int UNPRIVILEGED_HTTPS_PORT = 8443;
 
     private static final LocalReply HOST_NEEDED =
             LocalReply.badRequest("the request needs a Host header to be redirected to https");
 
     private final int port;
+    private final boolean unprivileged;
 
-    /** @param port where https is served */
-    public HttpsRedirectFilter(int port) {
+    /**
+     * @param plainPort where the requests arrive
+     * @param port where https is served
+     */
+    public HttpsRedirectFilter(int plainPort, int port) {
         this.port = port;
+        this.unprivileged = plainPort == UNPRIVILEGED_HTTP_PORT && port == UNPRIVILEGED_HTTPS_PORT;
     }
 
     @Override
@@ -33,12 +40,15 @@ public final class HttpsRedirectFilter implements RequestFilter {
      * Redirects to the same host, path and query, byte for byte. The parser has checked that the host is only a host, so the
      * redirect cannot lead to another one, whatever the path contains.
      */
-    private LocalReply redirect(RequestHead head) {
+    LocalReply redirect(RequestHead head) {
         if (head.hostEnd == head.hostStart) {
             return HOST_NEEDED;
         }
         StringBuilder location = new StringBuilder("https://").append(head.text(head.hostStart, head.hostEnd));
-        if (port != HTTPS_PORT) {
+        // A client that names no port has connected to port 80. If that leads to 8080, as into a container, 443 leads
+        // to 8443.
+        boolean mapped = unprivileged && head.bytes[head.hostEnd] != ':';
+        if (port != HTTPS_PORT && !mapped) {
             location.append(':').append(port);
         }
         boolean asterisk = head.bytes[head.pathStart] == '*';

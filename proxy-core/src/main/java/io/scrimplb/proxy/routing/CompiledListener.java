@@ -47,7 +47,9 @@ public final class CompiledListener {
         if (certificates.challengesHttp()) {
             all.add(new AcmeChallengeFilter(certificates));
         }
-        spec.redirectPort().ifPresent(port -> all.add(new HttpsRedirectFilter(port)));
+        spec.redirectPort()
+                .ifPresent(
+                        port -> all.add(new HttpsRedirectFilter(spec.address().getPort(), port)));
         return all;
     }
 

@@ -463,6 +463,7 @@ public final class TcpSession extends SweepableHandler implements ByteRelay.Even
                 cause,
                 null,
                 null,
+                null,
                 null);
     }
 }

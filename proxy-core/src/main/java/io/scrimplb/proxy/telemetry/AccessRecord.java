@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param error null for success
  * @param requestId null for raw connections
  * @param userAgent value of {@code User-Agent}; null if there was none
+ * @param referer value of {@code Referer}; null if there was none
  * @param tls TLS version of the client's connection, such as {@code TLSv1.3}; null for clear text
  */
 public record AccessRecord(
@@ -48,4 +49,5 @@ public record AccessRecord(
         @Nullable ErrorCause error,
         @Nullable String requestId,
         @Nullable String userAgent,
+        @Nullable String referer,
         @Nullable String tls) {}

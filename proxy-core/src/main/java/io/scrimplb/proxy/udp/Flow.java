@@ -177,6 +177,7 @@ final class Flow {
                     cause,
                     null,
                     null,
+                    null,
                     null));
         }
     }

@@ -349,6 +349,7 @@ class TelemetryTest {
         RawClient client = proxy.client();
         long before = System.currentTimeMillis();
         String request = "POST /a%2fb?q=1 HTTP/1.1\r\nHost: Blog.test:8080\r\nUser-Agent: test/1\r\n"
+                + "Referer: https://blog.test/callback?code=secret\r\n"
                 + "X-Request-Id: abc-123\r\nContent-Length: 5\r\n\r\nhello";
         client.send(request);
         RawResponse response = client.response();
@@ -375,6 +376,7 @@ class TelemetryTest {
         assertThat(logged.error()).isNull();
         assertThat(logged.requestId()).isEqualTo("abc-123");
         assertThat(logged.userAgent()).isEqualTo("test/1");
+        assertThat(logged.referer()).isEqualTo("https://blog.test/callback?code=***");
 
         client.get("a.test", "/again");
         AccessRecord pooled = log.next();

@@ -20,6 +20,7 @@ import java.io.PrintWriter;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -48,15 +49,17 @@ public final class Demo implements RunningRole {
     private final int port;
     private final int adminPort;
     private final Path directory;
+    private final PrintWriter out;
     private String adminUrl = "";
 
-    private Demo(int port, int adminPort, Path directory) {
+    private Demo(int port, int adminPort, Path directory, PrintWriter out) {
+        this.out = out;
         this.port = port;
         this.adminPort = adminPort;
         this.directory = directory;
     }
 
-    /** Starts everything and prints how to try it. */
+    /** Starts everything, prints how to try it, and from then on what happens. */
     public static Demo start(PrintWriter out) throws StartException {
         return start(FIRST_PORT, ADMIN_PORT, out);
     }
@@ -71,7 +74,8 @@ public final class Demo implements RunningRole {
             Demo demo = new Demo(
                     freePort(firstPort, LAST_PORT),
                     freePort(adminPort, adminPort),
-                    Files.createTempDirectory("scrimp-demo"));
+                    Files.createTempDirectory("scrimp-demo"),
+                    out);
             try {
                 demo.start();
             } catch (StartException e) {
@@ -85,7 +89,8 @@ public final class Demo implements RunningRole {
                 demo.close();
                 throw e;
             }
-            demo.explain(out);
+            demo.showBanner();
+            demo.parts.add(new DemoTraffic(demo.url(), demo::narrate));
             return demo;
         } catch (IOException | ConfigException e) {
             throw new StartException(StartException.Kind.FAILED, "the demo cannot start: " + e.getMessage());
@@ -114,7 +119,7 @@ public final class Demo implements RunningRole {
                 .map(address -> "http://" + address.getAddress().getHostAddress() + ":" + address.getPort() + "/")
                 .orElse("");
         for (String name : BACKENDS) {
-            DemoApplication application = DemoApplication.start(name);
+            DemoApplication application = DemoApplication.start(name, this::narrate);
             parts.add(application);
             ObjectNode backend = common(json, loopback);
             backend.put("admin-address", "off");
@@ -166,17 +171,29 @@ public final class Demo implements RunningRole {
                 .load(new LoadRequest(Optional.of(file), Optional.of(role), Overrides.NONE));
     }
 
-    private void explain(PrintWriter out) {
-        String url = "http://127.0.0.1:" + port + "/";
-        out.println();
-        out.println("  Scrimp LB demo: one load balancer, two backends, nobody configured a route.");
-        out.println();
-        out.println("    URL      " + url);
-        out.println("    try      for i in 1 2 3 4; do curl -s " + url + "; done");
-        out.println("    console  " + adminUrl);
-        out.println();
-        out.println("  Ctrl-C ends it.");
-        out.println();
+    private URI url() {
+        return URI.create("http://127.0.0.1:" + port + "/");
+    }
+
+    private void showBanner() {
+        out.print("""
+
+                  Scrimp LB demo: one load balancer, two backends, nobody configured a route.
+
+                    URL       %1$s
+                    try       for i in 1 2 3 4; do curl -s %1$s; done
+                    console   %2$s
+                    break it  curl %3$s
+
+                  The demo sends a few requests of its own. Crash one of the two applications,
+                  and see whether a request fails. Ctrl-C ends the demo.
+
+                """.formatted(url(), adminUrl, url().resolve(DemoApplication.CRASH_PATH)));
+        out.flush();
+    }
+
+    private void narrate(String sentence) {
+        out.println("  " + sentence);
         out.flush();
     }
 
@@ -210,7 +227,7 @@ public final class Demo implements RunningRole {
 
     @Override
     public void close() {
-        // The backends first.
+        // The traffic first, then the backends.
         for (int i = parts.size() - 1; i >= 0; i--) {
             try {
                 parts.get(i).close();

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import org.shredzone.acme4j.Authorization;
 import org.shredzone.acme4j.Certificate;
@@ -106,18 +107,38 @@ final class AcmeOrder {
         this.predecessor = predecessor;
     }
 
+    /** Whether a challenge of our own making can be fetched under the host's name. The authority is not asked. */
+    private boolean arrivesHere() throws OrderFailure, InterruptedException {
+        String token = UUID.randomUUID().toString();
+        var probe = new SharedChallenge.Http(host, token, token + "." + UUID.randomUUID());
+        try {
+            context.show(probe);
+            return context.fetch(probe).outcome() == PreflightCheck.Outcome.OURS;
+        } finally {
+            context.hide(probe);
+        }
+    }
+
     IssuedCertificate run() throws OrderFailure, InterruptedException {
         AcmeSettings settings = context.settings();
-        AcmeConfig.Challenge type =
+        AcmeConfig.Challenge inTurn =
                 DomainValidation.type(settings.challenge(), host, record.streak(), settings.hasDnsProvider());
         Collection<InetAddress> resolved = List.of();
-        if (settings.check() && type != AcmeConfig.Challenge.DNS_01) {
+        boolean proxied = false;
+        if (settings.check() && inTurn != AcmeConfig.Challenge.DNS_01) {
             resolved = PreflightCheck.resolve(host);
-            Optional<String> objection = PreflightCheck.objection(host, resolved, context.addresses());
+            Set<InetAddress> own = context.addresses();
+            Optional<String> objection = PreflightCheck.objection(host, resolved, own);
             if (objection.isPresent()) {
-                throw OrderFailure.local(objection.get());
+                boolean mayUseHttp = settings.challenge() != AcmeConfig.Challenge.TLS_ALPN_01;
+                if (!mayUseHttp || !PreflightCheck.mayBeProxied(resolved, own) || !arrivesHere()) {
+                    throw OrderFailure.local(objection.get());
+                }
+                // A proxy that ends TLS does not pass TLS-ALPN-01 on.
+                proxied = true;
             }
         }
+        AcmeConfig.Challenge type = proxied ? AcmeConfig.Challenge.HTTP_01 : inTurn;
         try {
             AcmeAccount account = account();
             try {

@@ -25,7 +25,8 @@ import java.util.concurrent.TimeoutException;
  * <p>All addresses of the host are checked, because an authority may use any of them, and prefers IPv6. An address that
  * no load balancer has is a reason not to order only if some load balancer has a public address of the same family.
  * Otherwise the load balancers are behind address translation (NAT), as in most clouds, and the address may be
- * translated to theirs. Then only the answer of the host decides.
+ * translated to theirs. Then only the answer of the host decides. It also decides if the host {@linkplain #mayBeProxied may be behind a
+ * CDN}.
  */
 final class PreflightCheck {
     enum Outcome {
@@ -124,8 +125,7 @@ final class PreflightCheck {
             return Optional.of(host + " has no address in DNS");
         }
         return resolved.stream()
-                .filter(address -> !own.contains(address))
-                .filter(address -> own.stream().anyMatch(ours -> isPublic(ours) && isSameFamily(ours, address)))
+                .filter(address -> isForeign(address, own))
                 .findFirst()
                 .map(foreign -> host + " has the address " + foreign.getHostAddress()
                         + " in DNS, which is not one of the load balancers; correct it, or set acme.check to false if a"
@@ -153,6 +153,19 @@ final class PreflightCheck {
                                 + "; open the port, or set acme.check to false")
                         : Optional.empty();
         };
+    }
+
+    /**
+     * Whether all addresses of a host are those of others, as behind a CDN. If only some are, one answer says nothing about the others.
+     */
+    static boolean mayBeProxied(Collection<InetAddress> resolved, Set<InetAddress> own) {
+        // A fetch goes to the first address.
+        return resolved.stream().noneMatch(own::contains)
+                && resolved.stream().limit(1).anyMatch(first -> isForeign(first, own));
+    }
+
+    private static boolean isForeign(InetAddress address, Set<InetAddress> own) {
+        return !own.contains(address) && own.stream().anyMatch(ours -> isPublic(ours) && isSameFamily(ours, address));
     }
 
     private static boolean isPublic(InetAddress address) {

@@ -6,8 +6,8 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The combined format: {@code client - - [time] "method path proto" status bytes "referer" "user agent"}. The referer
- * is not recorded and always {@code -}. The size includes the response head. Quotes, backslashes and everything outside
+ * The combined format: {@code client - - [time] "method path proto" status bytes "referer" "user agent"}. The
+ * size includes the response head. Quotes, backslashes and everything outside
  * printable ASCII are written as {@code \xHH}, as nginx does, so that a client cannot forge a line.
  */
 final class CombinedLineFormat implements LineFormat {
@@ -42,7 +42,9 @@ final class CombinedLineFormat implements LineFormat {
         line.number(accessRecord.status());
         line.put(' ');
         line.number(accessRecord.bytesOut());
-        line.put(" \"-\" \"");
+        line.put(" \"");
+        text(accessRecord.referer(), line);
+        line.put("\" \"");
         text(accessRecord.userAgent(), line);
         line.put("\"\n");
     }

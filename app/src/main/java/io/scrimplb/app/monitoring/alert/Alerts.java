@@ -10,6 +10,7 @@ import io.scrimplb.app.monitoring.fleet.AdminStatus;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Problems;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.SavedState;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import java.time.Clock;
@@ -50,6 +51,9 @@ public final class Alerts implements AutoCloseable {
     /** How long the message of another load balancer counts. */
     private static final Duration MESSAGE_LIFETIME = LONGEST_PAUSE.multipliedBy(3);
 
+    /** Stands for the process before this one, among the ids of the others. It sorts last, so that it is never responsible. */
+    private static final String PREDECESSOR = "\uffff";
+
     private record Received(Collection<SharedIncident> incidents, Instant at) {}
 
     private final Supplier<Optional<AdminStatus>> status;
@@ -57,6 +61,7 @@ public final class Alerts implements AutoCloseable {
     private final Supplier<SharedConfig> shared;
 
     private final Peers peers;
+    private final SavedState file;
     private final Topic<Collection<SharedIncident>> topic;
     private final Worker worker;
     private final Clock clock;
@@ -72,20 +77,25 @@ public final class Alerts implements AutoCloseable {
     private Map<Webhook, WebhookQueue> queues = new HashMap<>();
     private boolean sharedIncidents;
     private long detectionNanos;
+    /** The text of the file; null until it is read. */
+    private @Nullable String saved;
 
     /**
      * The suppliers are asked at each evaluation.
      *
      * @param status empty until all applications in the cluster are known. Before, nothing is lost
      * @param shared tells whether an incident has ended only because of maintenance
+     * @param file keeps the open incidents, so that their end is reported after a restart
      */
     public Alerts(
             Supplier<Optional<AdminStatus>> status,
             Supplier<AlertConfig> config,
             Supplier<SharedConfig> shared,
             Peers peers,
+            SavedState file,
             Worker worker,
             Clock clock) {
+        this.file = file;
         this.status = status;
         this.config = config;
         this.shared = shared;
@@ -125,6 +135,9 @@ public final class Alerts implements AutoCloseable {
         }
         AlertConfig settings = config.get();
         Instant now = clock.instant();
+        if (saved == null) {
+            restore(view, now);
+        }
         List<Finding> found = problemIncidents.find(
                 view.self(), settled.get().problems(), ProblemIncidents.tenants(settled.get()), settings.after(), now);
         detectionNanos = System.nanoTime() - start;
@@ -140,6 +153,31 @@ public final class Alerts implements AutoCloseable {
             queues.values().forEach(queue -> queue.add(message));
         }
         broadcast();
+    }
+
+    /**
+     * The saved incidents count as seen for the lifetime of a message, because this process needs time to find them again. Other load
+     * balancers know better than the file what is still open.
+     */
+    private void restore(PeerView view, Instant now) {
+        Collection<SharedIncident> open =
+                file.read(SharedIncident::read).orElse(Map.of()).values();
+        saved = SharedIncident.write(open);
+        if (view.all().size() == 1) {
+            received.put(PREDECESSOR, new Received(open, now));
+        }
+    }
+
+    private void save(List<SharedIncident> incidents) {
+        String text = SharedIncident.write(incidents.stream()
+                .filter(incident -> incident.state() == SharedIncident.State.TOLD)
+                .map(incident -> new SharedIncident(
+                        incident.finding(), incident.state(), true, incident.since(), incident.over()))
+                .toList());
+        if (!text.equals(saved)) {
+            saved = text;
+            var unused = file.save(() -> text);
+        }
     }
 
     private boolean isInMaintenance(Finding finding, Instant now) {
@@ -188,7 +226,8 @@ public final class Alerts implements AutoCloseable {
             Map<String, SharedIncident> incidents = new HashMap<>();
             message.incidents()
                     .forEach(incident -> incidents.put(incident.finding().key(), incident));
-            if (!view.isAlive(id) || now.isAfter(message.at().plus(MESSAGE_LIFETIME))) {
+            boolean gone = !id.equals(PREDECESSOR) && !view.isAlive(id);
+            if (gone || now.isAfter(message.at().plus(MESSAGE_LIFETIME))) {
                 incidents.values().removeIf(incident -> incident.state() != SharedIncident.State.TOLD);
                 received.remove(id, message);
             }
@@ -210,6 +249,7 @@ public final class Alerts implements AutoCloseable {
             topic.broadcast(incidents);
         }
         sharedIncidents = !incidents.isEmpty();
+        save(incidents);
     }
 
     @Override

@@ -321,7 +321,10 @@ final class SpecDerivation {
                                 || (branch != null && branch.state() == Branch.State.DOUBTED),
                         leaving.contains(offer.source()),
                         // Connections that are not HTTP cannot get a message. They are closed at once.
-                        maintenance.isPresent() && !http
+                        !http
+                                        && maintenance
+                                                .filter(spec -> spec.allowed().isEmpty())
+                                                .isPresent()
                                 ? AdminState.DISABLED
                                 : decisions.state(application.name(), offer, endpoint),
                         offer.terms().version().text(),
@@ -348,6 +351,9 @@ final class SpecDerivation {
                     .filter(common ->
                             !common.judgesConnections() || (protocol.takesWholePort() && AuthSpec.isAuth(common)))
                     .forEach(filters::remove);
+            maintenance
+                    .filter(spec -> !spec.allowed().isEmpty())
+                    .ifPresent(spec -> filters.add(0, new AllowSpec(spec.allowed())));
         }
         terms.hsts().ifPresent(filters::add);
         filters.replaceAll(filter -> filter.map(each -> boundTo(application, each)));

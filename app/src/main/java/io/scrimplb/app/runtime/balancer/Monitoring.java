@@ -99,6 +99,7 @@ record Monitoring(
                 () -> current.get().alerts(),
                 config::shared,
                 peers,
+                records.files(),
                 Worker::named,
                 clock);
         var peerProbe = new PeerProbe(peers);

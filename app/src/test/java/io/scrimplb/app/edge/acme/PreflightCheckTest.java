@@ -102,6 +102,20 @@ class PreflightCheckTest {
     }
 
     @Test
+    void onlyAHostWhoseAddressesAreAllForeignMayBeBehindACdn() {
+        Set<InetAddress> own = ips("203.0.113.1");
+
+        assertThat(PreflightCheck.mayBeProxied(ips("198.51.100.9", "198.51.100.8"), own))
+                .isTrue();
+        assertThat(PreflightCheck.mayBeProxied(ips("198.51.100.9", "203.0.113.1"), own))
+                .isFalse();
+        assertThat(PreflightCheck.mayBeProxied(ips("198.51.100.9"), ips("10.0.0.1", "2001:db8::1")))
+                .as("NAT")
+                .isFalse();
+        assertThat(PreflightCheck.mayBeProxied(List.of(), own)).isFalse();
+    }
+
+    @Test
     void behindNatAForeignAddressIsNoObjection() {
         assertThat(PreflightCheck.objection(HOST, ips("203.0.113.1"), ips("10.0.0.1")))
                 .isEmpty();

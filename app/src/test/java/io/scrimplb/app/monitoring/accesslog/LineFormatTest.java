@@ -62,8 +62,9 @@ class LineFormatTest {
     @Test
     void aCombinedLineHasTheUsualFormat() {
         assertThat(line(new CombinedLineFormat(), Records.full("/a?b=c", "curl/8")))
-                .isEqualTo("127.0.0.1 - - [21/Nov/2026:01:02:03 +0000] \"GET /a?b=c HTTP/1.1\" 200 4567 \"-\""
-                        + " \"curl/8\"\n");
+                .isEqualTo(
+                        "127.0.0.1 - - [21/Nov/2026:01:02:03 +0000] \"GET /a?b=c HTTP/1.1\" 200 4567 \"https://example.org/\""
+                                + " \"curl/8\"\n");
         assertThat(line(new CombinedLineFormat(), Records.incomplete()))
                 .isEqualTo("127.0.0.1 - - [21/Nov/2026:01:02:03 +0000] \"-\" 400 0 \"-\" \"-\"\n");
     }

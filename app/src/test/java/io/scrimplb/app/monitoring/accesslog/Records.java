@@ -46,6 +46,7 @@ final class Records {
                 null,
                 "req-1",
                 userAgent,
+                "https://example.org/",
                 tls);
     }
 
@@ -68,6 +69,7 @@ final class Records {
                 50,
                 0,
                 ErrorCause.BAD_REQUEST,
+                null,
                 null,
                 null,
                 null);

@@ -21,6 +21,8 @@ import io.scrimplb.app.process.ManualWorker;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.app.process.state.SavedStates;
+import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
@@ -30,6 +32,8 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -44,6 +48,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -62,6 +67,11 @@ class AlertsTest {
     private final List<Problem> problems = new ArrayList<>();
     private final List<ApplicationStatus> ofTenants = new ArrayList<>();
     private final List<String> untroubled = new ArrayList<>();
+    private final List<Runnable> stops = new ArrayList<>();
+
+    @TempDir
+    Path state;
+
     private HttpServer webhook;
     private volatile int status = 200;
     private volatile List<EndpointStatus> endpoints = List.of();
@@ -88,21 +98,31 @@ class AlertsTest {
     @AfterEach
     void close() {
 
+        stops.forEach(Runnable::run);
         webhook.stop(0);
     }
 
     private void start(int count, Webhook... webhooks) {
         config = new AlertConfig(Duration.ofSeconds(2), List.of(webhooks));
         for (int i = 0; i < count; i++) {
-            Peers peers = new Peers();
-            String name = "lb-" + i;
-            AlertFeature alerts = new AlertFeature(
-                    () -> Optional.of(status(name)), () -> config, () -> overrides, peers, this::worker, clock);
-            balancers.add(new FeatureContext());
-            alerts.open(balancers.get(i));
-            network.join(name, peers);
-            alerts.start();
+            start("lb-" + i);
         }
+    }
+
+    private void start(String name) {
+        Peers peers = new Peers();
+        SavedStates files = new SavedStates(new StateDirectory(state.resolve(name)), this::worker);
+        AlertFeature alerts = new AlertFeature(
+                () -> Optional.of(status(name)), () -> config, () -> overrides, peers, files, this::worker, clock);
+        FeatureContext context = new FeatureContext();
+        balancers.add(context);
+        alerts.open(context);
+        network.join(name, peers);
+        alerts.start();
+        stops.add(() -> {
+            alerts.close();
+            files.close();
+        });
     }
 
     private Worker worker(String name) {
@@ -152,6 +172,30 @@ class AlertsTest {
     private Request next() {
         advanceUntil(() -> !requests.isEmpty());
         return requests.remove();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestartNeitherRepeatsAnAlertNorLosesItsEnd(boolean foundAgain) throws Exception {
+        start(1, webhook(Format.JSON, null));
+        JsonNode began = JSON.readTree(next().body());
+        advanceUntil(() -> Files.exists(state.resolve("lb-0/cluster/alerts.jsonl")));
+        stops.remove(0).run();
+        network.leave("lb-0");
+
+        recover();
+        start("lb-0");
+        advance(Duration.ofSeconds(10));
+        if (foundAgain) {
+            endpoints = List.of();
+            advance(Duration.ofSeconds(40));
+        }
+        assertThat(requests).isEmpty();
+        recover();
+
+        JsonNode ended = JSON.readTree(next().body());
+        assertThat(ended.path("state").asText()).isEqualTo("ended");
+        assertThat(ended.path("id")).isEqualTo(began.path("id"));
     }
 
     @ParameterizedTest

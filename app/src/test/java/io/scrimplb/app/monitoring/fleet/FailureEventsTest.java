@@ -77,6 +77,7 @@ final class FailureEventsTest {
                 cause,
                 "id",
                 null,
+                null,
                 null);
         Objects.requireNonNull(fleet.get(balancer).logs.receiver("blog", RequestSeverity.FAILED, true))
                 .write(failed);

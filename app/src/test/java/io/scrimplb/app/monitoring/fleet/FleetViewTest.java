@@ -247,6 +247,7 @@ final class FleetViewTest {
                 ErrorCause.UPSTREAM_TIMEOUT,
                 "id-1",
                 null,
+                null,
                 null);
         Objects.requireNonNull(fleet.get(balancer).logs.receiver("blog", RequestSeverity.FAILED, true))
                 .write(failed);

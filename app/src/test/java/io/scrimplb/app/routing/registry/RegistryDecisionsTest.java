@@ -106,12 +106,17 @@ final class RegistryDecisionsTest {
     }
 
     @Test
-    void anApplicationWithoutHttpGetsNoConnectionsDuringAMaintenance() {
+    void anApplicationWithoutHttpGetsOnlyAllowedConnectionsDuringAMaintenance() {
         cluster.backend("web1", tcp("db", 8500));
 
         cluster.decide("applications", "db", "{'maintenance':{}}");
 
         assertThat(upstream().filters()).isEmpty();
         assertThat(states()).containsExactly(AdminState.DISABLED);
+
+        cluster.decide("applications", "db", "{'maintenance':{'allow':['192.0.2.0/24']}}");
+
+        assertThat(upstream().filters()).containsExactly(new AllowSpec(List.of("192.0.2.0/24")));
+        assertThat(states()).containsExactly(AdminState.ENABLED);
     }
 }
