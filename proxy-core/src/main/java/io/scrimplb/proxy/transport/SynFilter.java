@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
  * <p>Closing a listening socket resets every connection that was not accepted yet, and under load there is always one. A client
  * that is ignored repeats its SYN after a second. By then the port is closed, or the next process listens on it.
  *
- * <p>The filter is a classic BPF program. Linux runs it for each packet to the socket, starting at the TCP header. It needs no
- * privilege.
+ * <p>The filter is a classic BPF program. Linux runs it for each packet to the socket, starting at the TCP header. Some
+ * kernels refuse it to a process without privileges.
  */
 final class SynFilter {
     private static final Logger log = LoggerFactory.getLogger(SynFilter.class);

@@ -27,7 +27,6 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
@@ -133,9 +132,10 @@ final class UpgradeByTlsTest {
                 "Sec-WebSocket-Version: 13");
 
         assertThat(client.responseHead().status()).isEqualTo(101);
-        assertThat(agreed.poll(10, TimeUnit.SECONDS)).isEqualTo("http/1.1");
         client.send("hello");
         assertThat(client.exactText(5)).isEqualTo("hello");
+        // After a slow handshake, the proxy may have sent a request of its own by HTTP/2.
+        assertThat(agreed).contains("http/1.1");
     }
 
     @EveryEngine

@@ -89,6 +89,22 @@ final class FilterChainTest {
     }
 
     @Test
+    void aFilterCannotInventTheAddressOfTheClient() {
+        assertThat(FilterChain.fault(setting("X-Real-IP", "10.0.0.1"))).contains("names the client");
+        assertThat(FilterChain.fault(setting("X-Real-IP", ValueTemplate.CLIENT)))
+                .isNull();
+    }
+
+    @Test
+    void theHeadersThatAFilterWritesAreLimited() {
+        assertThat(FilterChain.fault(setting("X", "a".repeat(4096)))).contains("longer than 4 KiB");
+    }
+
+    private static FilterSpec setting(String name, String value) {
+        return new HeadersSpec(new HeaderEditSpec(Map.of(name, value), Map.of(), List.of()), HeaderEditSpec.NONE);
+    }
+
+    @Test
     void aTenantsClientsDoNotPushOutThoseOfOthers() {
         ClientRates rates = new ClientRates();
         long now = System.nanoTime();

@@ -67,6 +67,18 @@ class ApplicationOwnersTest {
         cluster.pass(Duration.ofDays(1));
     }
 
+    @Test
+    void aNameThatIsGivenToAPortDoesNotGoToATenantAtAnotherPort() {
+        cluster.decide("applications", "db", "{'owner':':8500'}");
+
+        cluster.limited("evil", withPort(8501), TestCluster.tcp("db", 8501))
+                .limited("owner", withPort(8500), TestCluster.tcp("db", 8500));
+
+        assertThat(cluster.registry.spec().upstreams())
+                .extracting(UpstreamSpec::name)
+                .containsExactlyInAnyOrder("db", "db@:8501");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"secret", "invited", "tenant"})
     void anIntruderThatCameFirstGetsNeitherTheNameNorTheSettings(String kind) {

@@ -59,10 +59,11 @@ class RegistryOwnershipTest {
         assertRefused("application shop of the operator has :8080 www.example.com/shop");
     }
 
-    @Test
-    void aNameBelowTheWildcardOfAnotherIsRefused() {
+    @ParameterizedTest
+    @ValueSource(strings = {"bank", "b", "a.b", "*.b"})
+    void aNameBelowTheWildcardOfAnotherIsRefused(String name) {
         cluster.backend("web", http("tenants", "*.tenants.example.com"))
-                .limited("guest", EXAMPLE_COM, http("evil", "bank.tenants.example.com"));
+                .limited("guest", EXAMPLE_COM, http("evil", name + ".tenants.example.com"));
         assertRefused("application tenants of the operator has :8080 *.tenants.example.com/");
     }
 
@@ -154,6 +155,15 @@ class RegistryOwnershipTest {
                 .backend("api", below("/v2", "api", "www.example.com"), http("shop", "shop.example.com"));
         assertThat(cluster.routes()).hasSize(3);
         assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void anApplicationThatLosesOnePathGetsOnlyItsOthers() {
+        cluster.backend("web", below("/a", "first", "www.example.com"))
+                .backend(
+                        "api",
+                        application("second", ApplicationProtocol.HTTP, null, List.of("/a", "/b"), "www.example.com"));
+        assertThat(cluster.routes()).containsExactly("8080 www.example.com /a first", "8080 www.example.com /b second");
     }
 
     @Test
