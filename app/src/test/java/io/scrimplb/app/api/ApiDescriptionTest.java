@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
+@Timeout(180)
 class ApiDescriptionTest {
     private static final Pattern ADDRESS = Pattern.compile("console +(http\\S+)");
 

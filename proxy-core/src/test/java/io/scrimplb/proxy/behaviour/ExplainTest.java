@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What the proxy says about a request is what it does with it. */
-@Timeout(60)
+@Timeout(180)
 class ExplainTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

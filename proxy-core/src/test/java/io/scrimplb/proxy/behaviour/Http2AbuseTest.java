@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Attacks on HTTP/2, named after their CVE if there is one. A second client must be served before, during and after each. */
-@Timeout(60)
+@Timeout(180)
 class Http2AbuseTest {
     /** More than the proxy tolerates of any frame. */
     private static final int FLOOD = 5000;

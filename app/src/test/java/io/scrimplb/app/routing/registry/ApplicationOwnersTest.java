@@ -68,6 +68,16 @@ class ApplicationOwnersTest {
     }
 
     @Test
+    void aTenantWithAShareGetsNoOtherDomainWhileTheOperatorsBackendIsAway() {
+        cluster.decide("applications", "blog", "{'owner':'" + HOST + "'}");
+        cluster.backend("web", http("blog", HOST, "bank.test")).limited("guest", OWNER, http("blog", HOST));
+
+        cluster.die("web");
+
+        assertThat(cluster.membersAt("bank.test")).doesNotContain("guest");
+    }
+
+    @Test
     void aNameThatIsGivenToAPortDoesNotGoToATenantAtAnotherPort() {
         cluster.decide("applications", "db", "{'owner':':8500'}");
 
