@@ -328,7 +328,7 @@
               <mainClass>io.scrimplb.testing.Summary</mainClass>
               <classpathScope>test</classpathScope>
               <arguments>
-                <argument>${project.parent.basedir}</argument>
+                <argument>${project.basedir}/..</argument>
               </arguments>
             </configuration>
           </execution>
