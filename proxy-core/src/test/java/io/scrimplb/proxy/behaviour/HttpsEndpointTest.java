@@ -216,7 +216,8 @@ final class HttpsEndpointTest {
         for (RawClient client : clients) {
             assertThat(client.response().text()).isEqualTo("together");
         }
-        assertThat(endpoint.connections()).isEqualTo(4);
+        // The fifth is a check of the proxy, if the greeting takes over half a second.
+        assertThat(endpoint.connections()).isBetween(4, 5);
     }
 
     @Test
