@@ -13,12 +13,11 @@ public interface TunnelPort {
     /**
      * For a load balancer: accepts tunnels from now on.
      *
-     * @param nativeTls whether BoringSSL may be used
      * @param taker gets the {@link #holder} that a connection has proved, and the connection: of the JDK's transport (NIO), registered with
      *     no event loop, not reading, with TLS as its only handler. A proof does not mean that the member is in the cluster, or that its
      *     token is still valid. Must not block
      */
-    void accept(boolean nativeTls, BiConsumer<String, Channel> taker);
+    void accept(BiConsumer<String, Channel> taker);
 
     /** The id that the tunnels of a member prove. It follows from the member's key alone, and lacks the first bit, which is its role. */
     static String holder(Member member) {

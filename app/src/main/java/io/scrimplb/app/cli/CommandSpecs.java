@@ -1,6 +1,5 @@
 package io.scrimplb.app.cli;
 
-import io.scrimplb.app.process.Version;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -23,21 +22,16 @@ final class CommandSpecs {
     private CommandSpecs() {}
 
     /**
-     * A command with the flags {@code --help} and {@code --version}.
+     * A command with the flag {@code --help}.
      *
      * @param description the list of all commands shows only its first line
      */
     static CommandSpec create(String name, String description, Callable<Integer> action, String... footer) {
         CommandSpec spec = CommandSpec.wrapWithoutInspection(action).name(name);
-        spec.versionProvider(() -> new String[] {"scrimp " + Version.current()});
         spec.usageMessage().description(description.split("\n", -1)).footer(footer);
         spec.addOption(OptionSpec.builder("-h", "--help")
                 .usageHelp(true)
                 .description("Shows this help")
-                .build());
-        spec.addOption(OptionSpec.builder("-V", "--version")
-                .versionHelp(true)
-                .description("Shows the version")
                 .build());
         return spec;
     }

@@ -52,7 +52,6 @@ final class DeployCommand implements Callable<Integer> {
                 "          scrimp deploy blog --to 3001 && systemctl stop blog@3000",
                 "Exit code 0: it serves, and an old target may be stopped. 1: it is not healthy,",
                 "and an old target stays. A command that fails passes its own code on.");
-        spec.remove(spec.findOption("--version"));
         this.flags = new ConfigFlags(spec).withProcessAddress();
         this.application = PositionalParamSpec.builder()
                 .index("0")

@@ -40,7 +40,7 @@ final class DoctorCommand implements Callable<Integer> {
                 this,
                 "",
                 "Example:  scrimp doctor",
-                "          scrimp doctor -c /etc/scrimplb/scrimp.json || echo 'something is wrong'",
+                "          scrimp doctor -c scrimp.json || echo 'something is wrong'",
                 "",
                 "One line for each check: ok, ? (could not be checked), warning or FAULT.",
                 "Exit code 0 means no fault, 1 that there is one. It takes up to 8 seconds.");

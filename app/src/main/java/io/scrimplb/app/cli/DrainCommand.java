@@ -36,7 +36,6 @@ final class DrainCommand implements Callable<Integer> {
     private final ConfigFlags flags;
     private final OptionSpec backend;
     private final PositionalParamSpec application;
-    private final OptionSpec applicationFlag;
     private final OptionSpec streams;
     private final OptionSpec wait;
     private final OptionSpec undo;
@@ -74,11 +73,6 @@ final class DrainCommand implements Callable<Integer> {
                 .type(String.class)
                 .description("Only this application. Default: all of the machine")
                 .build();
-        this.applicationFlag = OptionSpec.builder("--app")
-                .paramLabel("NAME")
-                .type(String.class)
-                .hidden(true)
-                .build();
         this.streams = OptionSpec.builder("--wait-for-streams")
                 .description("As --wait, and also until no WebSocket or other stream is open")
                 .build();
@@ -93,7 +87,6 @@ final class DrainCommand implements Callable<Integer> {
                 .build();
         spec.addOption(backend)
                 .addPositional(application)
-                .addOption(applicationFlag)
                 .addOption(wait)
                 .addOption(streams)
                 .addOption(undo)
@@ -116,11 +109,7 @@ final class DrainCommand implements Callable<Integer> {
         if (asking && (waiting || backend.getValue() == null)) {
             throw new ParameterException(spec.commandLine(), "use --dry-run with --backend and without --wait");
         }
-        if (application.getValue() != null && applicationFlag.getValue() != null) {
-            throw new ParameterException(spec.commandLine(), "name one application");
-        }
-        Optional<String> name = Optional.<String>ofNullable(application.getValue())
-                .or(() -> Optional.ofNullable(applicationFlag.getValue()));
+        Optional<String> name = Optional.ofNullable(application.getValue());
         LoadedConfig loaded = context.locate(flags);
         String remote = backend.getValue();
         AdminClient local = remote == null ? localProcess(loaded, name).orElse(null) : null;

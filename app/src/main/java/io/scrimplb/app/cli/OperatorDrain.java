@@ -81,7 +81,8 @@ final class OperatorDrain {
     void apply(boolean undo) {
         if (undo && application.isPresent() && isDrainedAsAWhole(target)) {
             throw new CommandFailure(
-                    ExitCode.FAILURE, target + " is drained with all its applications; use --undo without --app");
+                    ExitCode.FAILURE,
+                    target + " is drained with all its applications; use --undo without an application");
         }
         if (undo && !target.equals(host) && isDrainedAsAWhole(host)) {
             throw new CommandFailure(

@@ -69,8 +69,8 @@ record RoleCommands(CommandContext context) {
                 "           scrimp backend --docker",
                 "           scrimp backend --app db=5432/tcp@8500",
                 "",
-                "'scrimp invite' on a load balancer prints an invitation. Without --join, it joins",
-                "the cluster of its last invitation, or the load balancer on this machine.");
+                "'scrimp invite' on a load balancer prints an invitation. Without --join, it",
+                "joins the cluster of its last invitation, or the load balancer on this machine.");
         ConfigFlags flags = new ConfigFlags(spec)
                 .withJoin("An invitation, or the address of a load balancer. Default port: 9999. Repeatable")
                 .withApplications()

@@ -3,6 +3,7 @@ package io.scrimplb.app.cli;
 import io.scrimplb.app.config.ConfigException;
 import io.scrimplb.app.config.ConfigLoader;
 import io.scrimplb.app.process.StartException;
+import io.scrimplb.app.process.Version;
 import java.io.PrintWriter;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -13,6 +14,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /** Runs a command line. After an error, prints one or two lines on standard error and returns an exit code. */
@@ -91,6 +93,11 @@ final class ScrimpProgram {
                 "One machine:  scrimp lb --app blog=3000,blog.example.com --acme me@example.com",
                 "Another one:  scrimp invite      (prints the command to paste there)",
                 "Exit codes:   0 success, 1 failure, 2 wrong usage, 3 wrong configuration, 4 a port cannot be used");
+        top.versionProvider(() -> new String[] {"scrimp " + Version.current()});
+        top.addOption(OptionSpec.builder("-V", "--version")
+                .versionHelp(true)
+                .description("Shows the version")
+                .build());
         top.usageMessage().commandListHeading("%n").footerHeading("%n").width(100);
         top.usageMessage().sectionMap().put(UsageMessageSpec.SECTION_KEY_COMMAND_LIST, ScrimpProgram::commandList);
         return top;

@@ -38,7 +38,10 @@ final class StatusCommand implements Callable<Integer> {
                 "",
                 "Example:  scrimp status",
                 "          scrimp status blog",
-                "          scrimp status --json | jq .summary");
+                "          scrimp status --json | jq .summary",
+                "",
+                "'failing' means that clients get errors although endpoints pass their checks.",
+                "'needs attention' means that one of the listed problems is about it.");
         this.flags = new ConfigFlags(spec).withProcessAddress();
         this.json = OptionSpec.builder("--json")
                 .description("Prints all of it as JSON, also what does not fit on a screen")

@@ -52,9 +52,9 @@ final class TokenCreateCommand implements Callable<Integer> {
                 "  scrimp token create --domains '*.example.com' --ports 443 --ttl 1h",
                 "  scrimp token create --role operator --name alice",
                 "",
-                "Any number of backends can join with one token, as automatic scaling needs it; for",
-                "one machine, use 'scrimp invite'. The others use the admin API: an operator may",
-                "do everything, a viewer only read, an announcer only announce applications.",
+                "Any number of backends can join with one token, as automatic scaling needs it.",
+                "For one machine, use 'scrimp invite'. The others use the admin API: an operator",
+                "may do everything, a viewer only read, an announcer only announce applications.",
                 "Anyone who has a token can use it, until it expires or 'scrimp revoke' ends it.");
         this.flags = new ConfigFlags(spec);
         this.role = CommandSpecs.text(

@@ -26,8 +26,9 @@ final class TopCommand implements Callable<Integer> {
                 "",
                 "Example:  scrimp top",
                 "",
-                "q or Ctrl-C ends it, n shows the endpoints, a the applications. The last line has",
-                "the keys for the order. If the output is not a terminal, prints the table once.");
+                "q or Ctrl-C ends it, n shows the endpoints, a the applications. r, e, 9 and f",
+                "sort by requests, errors, 99th percentile and requests in flight.",
+                "If the output is not a terminal, it prints the table once.");
         this.flags = new ConfigFlags(spec).withProcessAddress();
     }
 

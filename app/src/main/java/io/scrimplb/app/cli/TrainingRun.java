@@ -34,8 +34,8 @@ public final class TrainingRun {
         DefaultRoleRunner roles = new DefaultRoleRunner(nowhere);
         ScrimpProgram program = new ScrimpProgram(roles, Map.of(), List.of(), nowhere, nowhere, () -> false);
         program.run("jvm-options", "lb");
-        program.run("lb", "--version");
-        program.run("backend", "--version");
+        program.run("lb", "--help");
+        program.run("backend", "--help");
         roles.prepare();
         Demo.startOnAnyPorts(nowhere).close();
         WarmUp.loadClasses();

@@ -112,7 +112,7 @@ final class ApplicationSchema {
     static final Key<Long> MEMORY =
             Key.of("memory", ScalarTypes.size(1, MAX_MEMORY_BYTES), "Memory that the application needs.");
     static final Key<Values> RESOURCES = Key.of(
-            "resources", ObjectType.optional(CPU, MEMORY), "No effect yet. What the application needs of its machine.");
+            "resources", ObjectType.optional(CPU, MEMORY), "Has no effect. What the application needs of its machine.");
 
     /** Keys of an application on a backend and of one in {@code static-backends}. */
     private static final List<Key<?>> COMMON = List.of(

@@ -70,10 +70,6 @@ final class DnsSchema {
                     "round-robin hands out the load balancers in turn. weighted prefers those with a higher weight and"
                             + " more idle processor time.")
             .defaultsTo("round-robin");
-    static final Key<Integer> PER_ANSWER = Key.of(
-            "addresses-per-answer",
-            ScalarTypes.integer(1, 12),
-            "Maximum number of addresses in an answer. Default: 4 with round-robin, 1 with weighted.");
     static final Key<Integer> RATE_LIMIT = Key.of(
                     "rate-limit",
                     ScalarTypes.integer(0, 1_000_000),
@@ -117,7 +113,6 @@ final class DnsSchema {
                     DnsRecordSchema.RECORDS,
                     NAME_SERVERS,
                     POLICY,
-                    PER_ANSWER,
                     RATE_LIMIT,
                     MAX_STOP_WAIT,
                     HAND_OUT,
@@ -218,7 +213,7 @@ final class DnsSchema {
                         .toList(),
                 policy,
                 // Resolvers shuffle an answer, so weights only work by leaving addresses out.
-                dns.find(PER_ANSWER).orElse(policy == DnsConfig.Policy.WEIGHTED ? 1 : 4),
+                policy == DnsConfig.Policy.WEIGHTED ? 1 : 4,
                 dns.need(RATE_LIMIT));
     }
 }

@@ -2,7 +2,6 @@ package io.scrimplb.app.config;
 
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
@@ -20,7 +19,6 @@ import java.util.OptionalLong;
  * @param allowedDomains domains that backends may use, {@code *.example.com} allowed; empty for all
  * @param defaults settings of applications that set none themselves
  * @param transport Netty transport
- * @param tlsEngine TLS implementation
  * @param trustedProxies proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
  * @param autoBan empty if failed logins cause no bans
  * @param staticBackends applications on machines without a backend process; their names are unique
@@ -34,7 +32,6 @@ public record LoadBalancerConfig(
         List<String> allowedDomains,
         ApplicationDefaults defaults,
         Transport transport,
-        TlsEngine tlsEngine,
         List<AddressRange> trustedProxies,
         Optional<AutoBanConfig> autoBan,
         List<StaticBackendConfig> staticBackends,

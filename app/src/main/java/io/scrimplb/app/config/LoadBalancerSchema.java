@@ -11,7 +11,6 @@ import io.scrimplb.app.config.schema.ValueType.ScalarType;
 import io.scrimplb.app.config.schema.Values;
 import io.scrimplb.membership.AddressRange;
 import io.scrimplb.membership.PortRange;
-import io.scrimplb.proxy.ProxyOptions.TlsEngine;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -113,12 +112,6 @@ final class LoadBalancerSchema {
                     ScalarTypes.choice("transport", transports()),
                     "How the load balancer does network I/O. auto uses epoll if the system has it, else nio. If"
                             + " io_uring does not work, auto is used and the log says why. A change needs a restart.")
-            .defaultsTo("auto");
-    static final Key<TlsEngine> TLS_ENGINE = Key.of(
-                    "tls-engine",
-                    ScalarTypes.choice("engine", TlsEngine.class),
-                    "Which library does TLS. auto uses openssl (BoringSSL) on Linux on x86-64 and aarch64, else jdk."
-                            + " A change needs a restart.")
             .defaultsTo("auto");
     static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
             "trusted-proxies",
@@ -268,7 +261,6 @@ final class LoadBalancerSchema {
         keys.addAll(SettingsSchema.DEFAULTS);
         keys.addAll(List.of(
                 TRANSPORT,
-                TLS_ENGINE,
                 TRUSTED_PROXIES,
                 AutoBanSchema.AUTO_BAN,
                 STATIC_BACKENDS,
@@ -331,7 +323,6 @@ final class LoadBalancerSchema {
                 values.need(ALLOWED_DOMAINS),
                 new ApplicationDefaults(values.written(SettingsSchema.DEFAULTS)),
                 values.need(TRANSPORT),
-                values.need(TLS_ENGINE),
                 trustedProxies(values),
                 values.find(AutoBanSchema.AUTO_BAN).map(AutoBanSchema::toConfig),
                 values.need(STATIC_BACKENDS).stream()

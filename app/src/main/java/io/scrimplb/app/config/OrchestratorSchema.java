@@ -116,7 +116,6 @@ final class OrchestratorSchema {
             ScalarTypes.TEXT,
             "Host name of the one member that adds and removes machines. Required, unless the store is postgresql or"
                     + " dry-run is true.");
-    private static final Key<String> VOTERS = Key.of("voters", ScalarTypes.TEXT, "Is refused. Use primary.");
     private static final Key<Boolean> DRY_RUN = Key.of(
                     "dry-run", ScalarTypes.BOOLEAN, "Whether decisions are only told as events.")
             .defaultsTo("false");
@@ -125,7 +124,7 @@ final class OrchestratorSchema {
 
     static final Key<Values> ORCHESTRATOR = Key.of(
             "orchestrator",
-            group(PRIMARY, VOTERS, DRY_RUN, PROMETHEUS, APPLICATIONS),
+            group(PRIMARY, DRY_RUN, PROMETHEUS, APPLICATIONS),
             "Adds and removes load balancers and backends. A change needs a restart.");
 
     private OrchestratorSchema() {}
@@ -144,15 +143,14 @@ final class OrchestratorSchema {
 
     /** @param database whether the store is PostgreSQL */
     static void check(Values all, boolean database, ProblemList problems) {
-        String advice = "the host name of the one member that adds and removes machines";
-        if (all.has(VOTERS)) {
-            problems.add(
-                    all, VOTERS, "is no longer used; " + (database ? "remove it" : "replace it by primary, " + advice));
-        } else if (database && all.has(PRIMARY)) {
+        if (database && all.has(PRIMARY)) {
             problems.add(all, PRIMARY, "has no effect with the store postgresql, where a lease decides; remove it");
         } else if (!database && !all.has(PRIMARY) && !all.is(DRY_RUN, dry -> dry)) {
             // An orchestrator that hears no other one cannot know whether it is the only one or cut off.
-            problems.add(all, PRIMARY, "is required without the store postgresql; write " + advice);
+            problems.add(
+                    all,
+                    PRIMARY,
+                    "is required without the store postgresql; write the host name of the one member that adds and removes machines");
         }
         List<Values> applications = all.find(APPLICATIONS).orElse(List.of());
         if (applications.size() > MAX_APPLICATIONS) {

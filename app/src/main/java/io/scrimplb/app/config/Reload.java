@@ -33,7 +33,6 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             "acme",
             "state-dir",
             "transport",
-            "tls-engine",
             "limits.memory",
             "access-log",
             "dns",

@@ -8,8 +8,8 @@
  *       it to the list of its object, and read it in {@code toConfig}.
  * </ol>
  *
- * <p>Command line, environment variable, {@code config show} and error messages then know the key. Copy the new text of
- * {@code docs/reference/configuration.md} from the failing {@code ConfigReferenceTest}. Rules that concern several keys are in
+ * <p>Command line, environment variable, {@code config show} and error messages then know the key. {@code ConfigReferenceTest}
+ * with {@code -Dscrimp.write-pages} writes {@code docs/reference/configuration.md}. Rules that concern several keys are in
  * {@code ConfigChecks}; {@code ConfigWarnings} warns about valid but doubtful values.
  *
  * <p>{@link ConfigLoader} loads the configuration. {@link ApplicationDirectoryWatcher} watches the directory with the

@@ -2,6 +2,8 @@ package io.scrimplb.app.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.GeneratedPage;
+import io.scrimplb.app.Promised;
 import io.scrimplb.app.cli.demo.Demo;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -13,19 +15,21 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
+@Timeout(180)
 class ApiDescriptionTest {
     private static final Pattern ADDRESS = Pattern.compile("console +(http\\S+)");
 
     @Test
-    void everyResourceOfALoadBalancerIsDescribedAndAnswersAsDescribed() throws Exception {
+    void everyResourceOfALoadBalancerIsDescribedAsPromisedAndAnswersSo() throws Exception {
         StringWriter said = new StringWriter();
         List<String> differences = new ArrayList<>();
         try (Demo demo = Demo.start(new PrintWriter(said))) {
             Matcher address = ADDRESS.matcher(said.toString());
             assertThat(address.find()).isTrue();
             DescribedApi api = new DescribedApi(URI.create(address.group(1)));
-            assertThat(api.operations()).hasSizeGreaterThan(8);
+            ApiReference reference = new ApiReference(api);
+            GeneratedPage.assertCurrent("api-calls.md", reference.markdown());
+            Promised.assertKept("api.txt", reference.facts());
             for (DescribedApi.Operation operation : api.operations()) {
                 String difference = api.difference(operation);
                 if (!difference.isEmpty()) {

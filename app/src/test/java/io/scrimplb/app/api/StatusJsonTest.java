@@ -121,8 +121,8 @@ class StatusJsonTest {
         names(written(), fields);
 
         assertThat(fields).contains("forgotten-at", "not-after", "problem", "ports", "suspected", "ejected", "waiting");
-        assertThat(Files.readString(Path.of("docs/reference/status.md")))
-                .contains(fields.stream().map(field -> "`" + field + "`").toList());
+        assertThat(Files.readString(Path.of("docs/reference/api-calls.md")))
+                .contains(fields.stream().map(field -> field + "`").toList());
     }
 
     private static void names(JsonNode json, Set<String> found) {

@@ -62,7 +62,7 @@ class DrainCommandTest {
 
     @Test
     void returnsAtOnceWithoutWait() {
-        assertThat(run("--app", "blog")).isZero();
+        assertThat(run("blog")).isZero();
 
         assertThat(applications()).containsExactly("blog");
         assertThat(out.toString().strip()).isEqualTo("draining: blog");
@@ -70,7 +70,7 @@ class DrainCommandTest {
 
     @Test
     void waitsUntilNothingIsInFlightToTheApplication() throws Exception {
-        CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run("--app", "blog", "--wait"));
+        CompletableFuture<Integer> exit = CompletableFuture.supplyAsync(() -> run("blog", "--wait"));
         await().until(() -> applications().equals(Set.of("blog")));
         answer(Map.of("blog", 2));
         assertThat(exit).isNotDone();
@@ -140,7 +140,7 @@ class DrainCommandTest {
         run();
         assertThat(applications()).containsExactlyInAnyOrder("blog", "shop");
 
-        assertThat(run("--undo", "--app", "blog")).isZero();
+        assertThat(run("--undo", "blog")).isZero();
         assertThat(applications()).containsExactly("shop");
 
         assertThat(run("--undo")).isZero();
@@ -149,7 +149,7 @@ class DrainCommandTest {
 
     @Test
     void anUnknownApplicationIsAnErrorThatNamesThoseThatExist() {
-        assertThat(run("--app", "blgo")).isEqualTo(1);
+        assertThat(run("blgo")).isEqualTo(1);
 
         assertThat(err.toString().lines()).singleElement().asString().endsWith("it has blog, shop");
         assertThat(asked).isEmpty();

@@ -86,7 +86,7 @@ class OperatorDrainTest {
     @Test
     void aDryRunSaysWhatWouldFollowAndChangesNothing() {
         assertThat(run("--backend", "web-1", "--dry-run")).isZero();
-        assertThat(run("--backend", "web-1", "--app", "blog", "--dry-run")).isZero();
+        assertThat(run("--backend", "web-1", "blog", "--dry-run")).isZero();
         documents.put("applications", "{\"endpoints\":{\"10.0.0.7:8081\":{\"state\":\"draining\"}}}");
         assertThat(run("--backend", "web-1", "--undo", "--dry-run")).isZero();
 
@@ -122,8 +122,8 @@ class OperatorDrainTest {
 
     @Test
     void drainsOneApplicationAndUndoesIt() {
-        assertThat(run("--backend", "web-1-a1", "--app", "blog")).isZero();
-        assertThat(run("--backend", "web-1", "--app", "blog", "--undo")).isZero();
+        assertThat(run("--backend", "web-1-a1", "blog")).isZero();
+        assertThat(run("--backend", "web-1", "blog", "--undo")).isZero();
 
         assertThat(changes)
                 .containsExactly(
@@ -146,8 +146,9 @@ class OperatorDrainTest {
     void doesNotClaimToUndoWhatAppliesToTheWholeBackend() {
         documents.put("members", "{\"state\":\"draining\"}");
 
-        assertThat(run("--backend", "web-1", "--app", "blog", "--undo")).isEqualTo(1);
-        assertThat(err.toString()).contains("web-1 is drained with all its applications; use --undo without --app");
+        assertThat(run("--backend", "web-1", "blog", "--undo")).isEqualTo(1);
+        assertThat(err.toString())
+                .contains("web-1 is drained with all its applications; use --undo without an application");
     }
 
     @Test

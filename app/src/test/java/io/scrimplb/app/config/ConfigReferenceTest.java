@@ -2,29 +2,67 @@ package io.scrimplb.app.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.GeneratedPage;
+import io.scrimplb.app.Promised;
+import io.scrimplb.app.config.schema.Key;
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 final class ConfigReferenceTest {
     @Test
     void theReferencePageIsUpToDate() throws IOException {
-        // If this fails, copy the expected text of the assertion to the page.
-        assertThat(Files.readString(Path.of("docs/reference/configuration.md"))).isEqualTo(ConfigReference.markdown());
+        GeneratedPage.assertCurrent("configuration.md", ConfigReference.markdown());
     }
 
     @Test
-    void theReferencePageHasEveryKeyAndItsVariable() {
+    void theReferencePageHasEveryKeyWithAnEffect() {
         String page = ConfigReference.markdown();
 
-        assertThat(page)
-                .contains("| `push-jitter` (also `jitter`) | duration, 0s to 1d | `5s` |")
-                .contains("`SCRIMP_LOAD_BALANCER_CONFIG_TIMEOUTS_CLIENT_HEADER`")
-                .contains("`SCRIMP_PROVIDER_CONFIG_BUCKET`")
-                .contains("## Entries of load-balancer-config.static-backends")
-                .contains("## application.health");
+        assertThat(facts(ScrimpSchema.ROOT.keys())
+                        .filter(fact -> !fact.contains(" ") && !fact.matches(".*(generator|resources).*")))
+                .allSatisfy(path -> assertThat(page).contains("`" + path.substring(path.lastIndexOf('.') + 1) + "`"));
+    }
+
+    @Test
+    void releasedKeysKeepTheirNamesValuesAndDefaults() throws IOException {
+        List<String> facts = new ArrayList<>(facts(ScrimpSchema.ROOT.keys()).toList());
+        ProviderSchema.all()
+                .forEach((name, type) -> facts(type.keys()).forEach(fact -> facts.add("provider:" + name + fact)));
+        DocumentSchema.KINDS.forEach(
+                (name, type) -> facts(type.keys()).forEach(fact -> facts.add("document:" + name + fact)));
+
+        Promised.assertKept("keys.txt", facts);
+    }
+
+    /** What a valid file relies on. A further required key breaks it too. */
+    private static Stream<String> facts(List<Key<?>> keys) {
+        List<String> facts = new ArrayList<>();
+        if (!keys.isEmpty()) {
+            facts.add(" requires "
+                    + keys.stream()
+                            .filter(Key::required)
+                            .map(Key::name)
+                            .sorted()
+                            .toList());
+        }
+        for (Key<?> key : keys) {
+            String path = "." + key.name();
+            facts.add(path);
+            key.aliases().forEach(alias -> facts.add("." + alias));
+            key.defaultText().ifPresent(text -> facts.add(path + " is by default " + text));
+            if (key.type().label().contains(" | ")) {
+                Stream.of(key.type().label().split(" \\| ")).forEach(value -> facts.add(path + " takes " + value));
+            }
+            // The filters of all places have one type, so one place is enough.
+            if (!key.equals(SettingsSchema.OWN_FILTERS)) {
+                facts(ConfigReference.keysOf(key)).forEach(fact -> facts.add(path + fact));
+            }
+        }
+        return facts.stream();
     }
 
     @Test

@@ -45,17 +45,6 @@ class OrchestratorConfigTest {
     }
 
     @Test
-    void votersGetsOneLineThatNamesItsSuccessor() {
-        assertThatThrownBy(() -> load("'voters': 3, 'max': 2, 'actuator': {'type': 'process', 'start': 'x'}"))
-                .isInstanceOfSatisfying(
-                        ConfigException.class,
-                        e -> assertThat(e.problems())
-                                .singleElement()
-                                .asString()
-                                .contains("voters: is no longer used; replace it by primary"));
-    }
-
-    @Test
     void tokensAreNeverShown() throws Exception {
         String actuator =
                 "'max': 2, 'actuator': {'type': 'webhook', 'url': 'https://h', 'token': 'hush', 'start': 'x'}";

@@ -12,7 +12,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;
@@ -22,7 +21,6 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -84,10 +82,6 @@ class FleetIT {
         assertThat(read(asked, "routes", "routes").path(0).path("host").asText())
                 .isEqualTo("blog.test");
 
-        for (String example : examples()) {
-            assertThat(asked.admin().get(example).status()).as(example).isEqualTo(200);
-        }
-
         Waiting.until("the port that is in use is reported", () -> portAlerts.contains("listener " + port));
 
         CompletableFuture<String> told = stream(asked, text -> text.contains("application-lost"));
@@ -131,17 +125,6 @@ class FleetIT {
                 .put("after", "4s")
                 .putArray("webhooks")
                 .add(url);
-    }
-
-    /** The paths of the requests in the documentation, except for the stream. */
-    private static List<String> examples() throws IOException {
-        List<String> paths = Pattern.compile("(?m)^curl -s \"?http://127.0.0.1:9494(/[^\"\\s]*)")
-                .matcher(Files.readString(Path.of("docs/reference/api.md")))
-                .results()
-                .map(found -> found.group(1))
-                .toList();
-        assertThat(paths).hasSizeGreaterThan(2);
-        return paths;
     }
 
     private static JsonNode read(Site.Balancer from, String part, String field) throws IOException {

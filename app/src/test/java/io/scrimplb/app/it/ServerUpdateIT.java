@@ -52,7 +52,7 @@ class ServerUpdateIT {
         Waiting.until("slow requests are answered", () -> slow.answered() > 5);
 
         long start = System.nanoTime();
-        drain(first, "--app", "web", "--wait");
+        drain(first, "web", "--wait");
         Figures.tell("scrimp drain --wait with requests of 2 s in flight", Figures.since(start));
         assertThat(first.busy()).as("requests that would be cut").hasValue(0);
         long served = first.application().requests();

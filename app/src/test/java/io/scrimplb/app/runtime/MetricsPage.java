@@ -1,5 +1,8 @@
 package io.scrimplb.app.runtime;
 
+import io.scrimplb.app.GeneratedPage;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -17,11 +20,7 @@ final class MetricsPage {
     private static final Pattern SERIES = Pattern.compile("(scrimp_\\w+?)(?:_sum|_count)?(?:\\{(.*)})? \\S+");
     private static final Pattern LABEL = Pattern.compile("(\\w+)=\"([^\"]*)\"");
 
-    private static final String HEAD = """
-        # Metrics
-
-        This page lists the metrics of Scrimp LB. It is generated from the program; do not edit it.
-
+    private static final String HEAD = GeneratedPage.head("Metrics", "the program") + """
         `/metrics` of the [admin address](../how-to/operations.md#the-admin-address) shows them in the text format of Prometheus. \
         Both roles also show metrics of the process (`process_*`) and of the JVM (`jvm_*`). A backend shows only those \
         that begin with `scrimp_member`, and `scrimp_tunnels`.
@@ -55,6 +54,17 @@ final class MetricsPage {
         StringBuilder text = new StringBuilder(HEAD);
         page.types.keySet().forEach(name -> page.row(name, text));
         return text.toString();
+    }
+
+    /** What a query relies on. */
+    static List<String> facts(String scrape) {
+        MetricsPage page = new MetricsPage();
+        scrape.lines().forEach(page::read);
+        List<String> facts = new ArrayList<>();
+        page.types.forEach((name, type) -> facts.add(name + " is a " + type));
+        page.labels.forEach((name, all) -> all.forEach((label, values) -> values.forEach(
+                value -> facts.add(name + " has " + label + (FEW_VALUES.contains(label) ? "=" + value : "")))));
+        return facts;
     }
 
     private void read(String line) {

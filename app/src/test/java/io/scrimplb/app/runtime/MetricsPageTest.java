@@ -2,6 +2,8 @@ package io.scrimplb.app.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.GeneratedPage;
+import io.scrimplb.app.Promised;
 import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.certificates.CertificateSource;
 import io.scrimplb.app.certificates.CertificateStatus;
@@ -181,8 +183,12 @@ class MetricsPageTest {
 
     @Test
     void theDocumentedMetricsMatchAScrape() throws Exception {
-        // If this fails, copy the expected text of the assertion to the page.
-        assertThat(Files.readString(Path.of("docs/reference/metrics.md"))).isEqualTo(page());
+        GeneratedPage.assertCurrent("metrics.md", page());
+    }
+
+    @Test
+    void releasedMetricsKeepTheirNamesTypesAndLabels() throws Exception {
+        Promised.assertKept("metrics.txt", MetricsPage.facts(scrape()));
     }
 
     @Test

@@ -30,9 +30,9 @@ import javax.net.ssl.SSLParameters;
 final class TunnelTls {
     private TunnelTls() {}
 
-    static SSLEngine server(Credentials credentials, boolean nativeTls) throws SSLException {
+    static SSLEngine server(Credentials credentials) throws SSLException {
         Credentials.EngineParts parts = credentials.engineParts();
-        return engine(SslContextBuilder.forServer(parts.keys()).clientAuth(ClientAuth.REQUIRE), parts, nativeTls);
+        return engine(SslContextBuilder.forServer(parts.keys()).clientAuth(ClientAuth.REQUIRE), parts, true);
     }
 
     /**

@@ -33,12 +33,10 @@ final class Tunnels implements TunnelPort {
     /** Name in ALPN. */
     static final String PROTOCOL = "scrimp-tunnel";
 
-    private record TunnelAcceptor(boolean nativeTls, BiConsumer<String, Channel> tunnels) {}
-
     private final Credentials credentials;
     private final TlsHandshakes handshakes;
     private final Connections connections;
-    private volatile @Nullable TunnelAcceptor taker;
+    private volatile @Nullable BiConsumer<String, Channel> taker;
 
     Tunnels(Credentials credentials, TlsHandshakes handshakes, Connections connections) {
         this.credentials = credentials;
@@ -47,8 +45,8 @@ final class Tunnels implements TunnelPort {
     }
 
     @Override
-    public void accept(boolean nativeTls, BiConsumer<String, Channel> tunnels) {
-        taker = new TunnelAcceptor(nativeTls, tunnels);
+    public void accept(BiConsumer<String, Channel> tunnels) {
+        taker = tunnels;
     }
 
     @Override
@@ -78,7 +76,7 @@ final class Tunnels implements TunnelPort {
 
     /** Passes on a connection that has chosen {@link #PROTOCOL}. On the event loop. */
     void proved(MemberConnection connection, Channel channel, VerifiedMember proof) {
-        TunnelAcceptor to = taker;
+        BiConsumer<String, Channel> to = taker;
         // Later, because the handlers are in the middle of a read.
         channel.config().setAutoRead(false);
         channel.eventLoop().execute(() -> {
@@ -96,7 +94,7 @@ final class Tunnels implements TunnelPort {
             // Netty tells the handlers of the old loop in a task, which has to come first.
             channel.deregister()
                     .addListener(done -> channel.eventLoop().execute(() -> {
-                        to.tunnels().accept(member, channel);
+                        to.accept(member, channel);
                         watch(channel, proof);
                     }));
         });
@@ -123,9 +121,9 @@ final class Tunnels implements TunnelPort {
 
         @Override
         protected void onLookupComplete(ChannelHandlerContext ctx, Future<String> protocol) throws SSLException {
-            TunnelAcceptor to = taker;
+            BiConsumer<String, Channel> to = taker;
             SslHandler tls = switch (protocol.getNow()) {
-                case PROTOCOL -> to == null ? null : handshakes.server(TunnelTls.server(credentials, to.nativeTls()));
+                case PROTOCOL -> to == null ? null : handshakes.server(TunnelTls.server(credentials));
                 case EnrollmentClient.PROTOCOL ->
                     handshakes.monitor().map(TrustMonitor::enrollments).isEmpty()
                             ? null

@@ -74,6 +74,16 @@ class ControlCodecTest {
                 .isInstanceOf(ControlMessage.Welcome.class);
     }
 
+    /** Another minor version of JGroups would end this, so it has to wait for 2.0. */
+    @Test
+    void aMemberOfTheFirstReleaseCanJoin() throws Exception {
+        var hello = (ControlMessage.Hello)
+                decode("{\"type\":\"hello\",\"versions\":[1,2],\"stream\":\"5.5.7\",\"cluster\":\"scrimp\",\"member\":"
+                        + MEMBER + "}");
+
+        assertThat(ProtocolVersions.OWN.compatibleWith(hello.versions())).isTrue();
+    }
+
     @Test
     void detailIsSafeForOneLine() throws Exception {
         ControlMessage.Refused refused = (ControlMessage.Refused) decode(

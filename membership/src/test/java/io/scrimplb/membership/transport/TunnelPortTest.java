@@ -60,7 +60,7 @@ final class TunnelPortTest {
     /** It greets each tunnel with the id that it has proved. */
     private MemberNetwork accepting(Credentials credentials) throws Exception {
         MemberNetwork network = member(Role.LOAD_BALANCER, credentials);
-        network.tunnels().orElseThrow().accept(true, (member, channel) -> {
+        network.tunnels().orElseThrow().accept((member, channel) -> {
             accepted.add(member);
             loop.register(channel)
                     .addListener(done -> channel.writeAndFlush(Unpooled.copiedBuffer(member, StandardCharsets.UTF_8)));

@@ -25,11 +25,8 @@ final class StableHash {
         return mix(hash);
     }
 
-    /** The finaliser of SplitMix64 (Steele et al., "Fast splittable pseudorandom number generators", OOPSLA 2014). */
+    /** Also changes 0. */
     static long mix(long value) {
-        long x = value + 0x9e3779b97f4a7c15L;
-        x = (x ^ (x >>> 30)) * 0xbf58476d1ce4e5b9L;
-        x = (x ^ (x >>> 27)) * 0x94d049bb133111ebL;
-        return x ^ (x >>> 31);
+        return SplitMix.mix(value + 0x9e3779b97f4a7c15L);
     }
 }

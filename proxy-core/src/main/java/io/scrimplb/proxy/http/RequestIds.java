@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.http;
 
+import io.scrimplb.proxy.balance.SplitMix;
 import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.random.RandomGenerator;
@@ -38,9 +39,9 @@ public final class RequestIds {
 
     public void next(byte[] into, int offset) {
         state += GOLDEN_GAMMA;
-        hex(mix(prefix ^ state), into, offset);
+        hex(SplitMix.mix(prefix ^ state), into, offset);
         state += GOLDEN_GAMMA;
-        hex(mix(state), into, offset + 16);
+        hex(SplitMix.mix(state), into, offset + 16);
     }
 
     /** Whether a client's id may be forwarded and logged. Allows letters, digits and {@code . _ : + / = @ -}. */
@@ -67,11 +68,5 @@ public final class RequestIds {
             into[i] = HEX[(int) (rest & 15)];
             rest >>>= 4;
         }
-    }
-
-    private static long mix(long z) {
-        long mixed = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
-        mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
-        return mixed ^ (mixed >>> 31);
     }
 }

@@ -12,7 +12,7 @@ public final class Suggestion {
     /** Shorter words are part of too many others to suggest them. */
     private static final int MIN_PART_CHARACTERS = 4;
 
-    /** What to do about keys that other proxies have, or that belong elsewhere. Each line has keys, a colon, and the advice. */
+    /** What to do about keys that other proxies have, that belong elsewhere, or that were removed. Each line has keys, a colon, and the advice. */
     private static final String ADVICE = """
         redir redirect return: use "respond" in an entry of "filters"
         handle_path strip-prefix strip_prefix stripPrefix: use "rewrite" in an entry of "filters"
@@ -28,6 +28,9 @@ public final class Suggestion {
         redirect-uri redirect_uri redirect-url: remove it, and register https://DOMAIN/.scrimp/login/NAME/callback at the provider
         respond rewrite allow deny auth when unless: it belongs in an entry of "filters"
         files: it belongs to an application in a file on the machine that has the directory
+        tls-engine: remove it; since 1.0, BoringSSL does TLS wherever it loads
+        addresses-per-answer: remove it; since 1.0, an answer has 4 addresses, or 1 with the policy weighted
+        voters: remove it; without the store postgresql, "primary" names the member that adds and removes machines
         """;
 
     private Suggestion() {}

@@ -2,6 +2,7 @@ package io.scrimplb.app.edge.abuse;
 
 import io.scrimplb.app.config.AutoBanConfig;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.proxy.balance.SplitMix;
 import io.scrimplb.proxy.filter.TokenBuckets;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -51,7 +52,7 @@ final class AutomaticBans {
         Network network = Network.of(client, Network.BITS).ofClient();
         // The count begins anew after each ban and unban.
         long round = store.table().find(network, true).map(Ban::stampMillis).orElse(0L);
-        long key = BanShard.mix(BanShard.mix(BanShard.mix(salt + network.high()) + network.low()) + round);
+        long key = SplitMix.mix(SplitMix.mix(SplitMix.mix(salt + network.high()) + network.low()) + round);
         long interval = rule.period().toNanos() / rule.failures();
         if (failures.take(key, interval, rule.failures() - 1, nanoTime.getAsLong()) == 0
                 || dueCount.get() >= BanStore.BATCH) {

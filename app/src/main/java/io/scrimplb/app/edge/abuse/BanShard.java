@@ -1,5 +1,6 @@
 package io.scrimplb.app.edge.abuse;
 
+import io.scrimplb.proxy.balance.SplitMix;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Comparator;
@@ -31,13 +32,6 @@ final class BanShard {
         }
     }
 
-    /** The finalizer of SplitMix64 (Steele et al., 2014): each bit of the result depends on all bits of the value. */
-    static long mix(long value) {
-        long z = (value ^ value >>> 30) * 0xbf58476d1ce4e5b9L;
-        z = (z ^ z >>> 27) * 0x94d049bb133111ebL;
-        return z ^ z >>> 31;
-    }
-
     int size() {
         return words.length / Ban.WORDS;
     }
@@ -51,7 +45,7 @@ final class BanShard {
     long digest(int first, int count) {
         long sum = 0;
         for (int i = first * Ban.WORDS; i < Math.min(words.length, (first + count) * Ban.WORDS); i++) {
-            sum = mix(sum + words[i]);
+            sum = SplitMix.mix(sum + words[i]);
         }
         return sum;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.edge.abuse;
 
+import io.scrimplb.proxy.balance.SplitMix;
 import java.net.Inet4Address;
 import java.net.InetAddress;
 import java.util.ArrayList;
@@ -44,7 +45,7 @@ final class BanTable {
     }
 
     static int shardOf(long high, long low) {
-        return (int) BanShard.mix(BanShard.mix(high) + low) & OPERATOR_SHARDS - 1;
+        return (int) SplitMix.mix(SplitMix.mix(high) + low) & OPERATOR_SHARDS - 1;
     }
 
     private static int shardOf(Network network, boolean automatic) {

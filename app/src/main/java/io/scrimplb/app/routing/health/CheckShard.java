@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.health;
 
+import io.scrimplb.proxy.balance.SplitMix;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import java.util.Collections;
@@ -53,14 +54,14 @@ public final class CheckShard {
         // Without the host, because load balancers may reach the same endpoint at different addresses.
         long key = hash(hash(FNV_OFFSET, endpoint.upstream()), endpoint.member())
                 + endpoint.address().getPort();
-        long own = mix(self ^ key);
+        long own = SplitMix.mix(self ^ key);
         return own >= highest(peers, key) && Math.max(own, highest(silent, key)) >= highest(outsiders, key);
     }
 
     private static long highest(long[] ids, long key) {
         long highest = Long.MIN_VALUE;
         for (long id : ids) {
-            highest = Math.max(highest, mix(id ^ key));
+            highest = Math.max(highest, SplitMix.mix(id ^ key));
         }
         return highest;
     }
@@ -72,7 +73,7 @@ public final class CheckShard {
      */
     public static String owner(String work, List<String> ids) {
         long key = hash(FNV_OFFSET, work);
-        return Collections.max(ids, Comparator.comparingLong(id -> mix(hash(FNV_OFFSET, id) ^ key)));
+        return Collections.max(ids, Comparator.comparingLong(id -> SplitMix.mix(hash(FNV_OFFSET, id) ^ key)));
     }
 
     /** FNV-1a over the characters. */
@@ -82,12 +83,5 @@ public final class CheckShard {
             hash = (hash ^ text.charAt(i)) * FNV_PRIME;
         }
         return hash;
-    }
-
-    /** The finaliser of SplitMix64, which spreads each bit over all others. */
-    private static long mix(long value) {
-        long mixed = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
-        mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
-        return mixed ^ (mixed >>> 31);
     }
 }

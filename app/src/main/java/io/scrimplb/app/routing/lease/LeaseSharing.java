@@ -7,6 +7,7 @@ import io.scrimplb.app.feature.peers.Replicator;
 import io.scrimplb.app.feature.peers.Roster;
 import io.scrimplb.app.feature.peers.Topic;
 import io.scrimplb.app.process.Worker;
+import io.scrimplb.proxy.balance.SplitMix;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Arrays;
@@ -158,20 +159,13 @@ final class LeaseSharing {
         Long[] parts = new Long[PARTS];
         Arrays.fill(parts, 0L);
         for (Lease lease : table.leases()) {
-            parts[part(lease.id())] += mix(lease.id().hashCode() * 0x100000001b3L + lease.version());
+            parts[part(lease.id())] += SplitMix.mix(lease.id().hashCode() * 0x100000001b3L + lease.version());
         }
         return List.of(parts);
     }
 
     private static int part(String id) {
-        return (int) (mix(id.hashCode()) & (PARTS - 1));
-    }
-
-    /** The finaliser of SplitMix64, which spreads each bit over all others. */
-    private static long mix(long value) {
-        long mixed = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
-        mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;
-        return mixed ^ (mixed >>> 31);
+        return (int) (SplitMix.mix(id.hashCode()) & (PARTS - 1));
     }
 
     private String text(LeaseMessage message) {

@@ -426,7 +426,6 @@ public final class LoadBalancer implements RunningRole {
         var requestLogs = new RequestLogs(QueuedAccessLog.of(settings.accessLog(), labels::of));
         ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults()
                 .withTransport(settings.transport())
-                .withTlsEngine(settings.tlsEngine())
                 .withTokens(ClusterSetup.endpointTokens(identity.original()))
                 .withAccessLog(requestLogs));
         proxy.handover().inherit(handedOver.sockets(), handedOver.ticketKeys());

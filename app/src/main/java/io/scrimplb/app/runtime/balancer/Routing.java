@@ -16,7 +16,6 @@ import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.proxy.ProxyEngine;
-import io.scrimplb.proxy.ProxyOptions;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -81,8 +80,7 @@ final class Routing implements Feature {
     /** Begins with what the last run knew. */
     @Override
     public void start() {
-        boolean nativeTls = config.loaded().config().loadBalancer().tlsEngine() != ProxyOptions.TlsEngine.JDK;
-        cluster.joined().tunnels().ifPresent(port -> port.accept(nativeTls, proxy.tunnels()::accept));
+        cluster.joined().tunnels().ifPresent(port -> port.accept(proxy.tunnels()::accept));
         lookedUp = config.shared();
         List<StaticApplication> own = config.staticApplications();
         List<SavedBackend> saved = toRestore.apply(savedBackends.read());

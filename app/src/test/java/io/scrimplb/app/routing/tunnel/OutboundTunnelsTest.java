@@ -30,7 +30,7 @@ final class OutboundTunnelsTest {
 
     private static final TunnelPort PLAIN = new TunnelPort() {
         @Override
-        public void accept(boolean nativeTls, BiConsumer<String, Channel> taker) {}
+        public void accept(BiConsumer<String, Channel> taker) {}
 
         @Override
         public InetSocketAddress addressOf(Member loadBalancer) {

@@ -3,8 +3,11 @@ info:
   title: Admin API of Scrimp LB
   version: "1"
   description: >-
-    Names are in kebab case, times in RFC 3339, and measured durations in seconds. Fields may be added.
-    An error is plain text that says what to do, usually one line.
+    Names are in kebab case, times in RFC 3339, and measured durations in seconds. A field is left out if there is
+    nothing to say. Later versions may add fields and values. An error is plain text that says what to do, usually one line.
+    400 and 422 mean an invalid request, 401 a missing or wrong token, 403 a role that does not suffice, 409 that a
+    confirmation is needed or something is in the way, 412 that somebody else has changed the document, 413 a body of more
+    than 256 KiB, 429 too many wrong tokens, and 503 that you should ask again.
 servers:
   - url: /
 security:
@@ -61,6 +64,8 @@ paths:
   /api/v1/status:
     get:
       summary: The state of this process, as 'scrimp status' shows it
+      description: >-
+        The other calls of a load balancer merge what all load balancers know.
       responses:
         "200":
           description: The status
@@ -68,11 +73,13 @@ paths:
             application/json: {schema: {$ref: "#/components/schemas/Status"}}
   /api/v1/drain:
     get:
+      x-role: viewer
       summary: Which applications of this backend drain, and what is in flight to them
       responses:
         "200": {$ref: "#/components/responses/Drain"}
         default: {$ref: "#/components/responses/Error"}
     post:
+      x-role: operator
       summary: Drain the applications of this backend
       parameters:
         - {$ref: "#/components/parameters/DrainedApplication"}
@@ -81,6 +88,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/undrain:
     post:
+      x-role: operator
       summary: Put the applications of this backend back into service
       parameters:
         - {$ref: "#/components/parameters/DrainedApplication"}
@@ -175,8 +183,8 @@ components:
             properties:
               name: {type: string}
               address: {type: string}
-              protocol: {type: string}
-              bound: {type: boolean}
+              protocol: {type: string, description: "`http`, `https`, `http3`, `tcp`, `udp`, or `redirect` if it only sends clients to https"}
+              bound: {type: boolean, description: "Whether the port is open. If not, the load balancer keeps trying"}
         certificates:
           type: array
           items:
@@ -184,11 +192,11 @@ components:
             required: [name, source, hosts]
             properties:
               name: {type: string}
-              source: {type: string}
+              source: {type: string, description: "`file`, `acme` or `self-signed`"}
               hosts: {$ref: "#/components/schemas/Names"}
               not-before: {$ref: "#/components/schemas/Time"}
               not-after: {$ref: "#/components/schemas/Time"}
-              problem: {type: string}
+              problem: {type: string, description: "What to fix. The certificate in use stays meanwhile"}
         problems:
           type: array
           items: {$ref: "#/components/schemas/StatusProblem"}
@@ -196,23 +204,23 @@ components:
       type: object
       required: [object, severity, summary, message, since]
       properties:
-        object: {type: string}
-        severity: {enum: [error, warning]}
-        summary: {type: string}
-        condition: {type: string}
-        endpoint: {type: string}
-        message: {type: string}
+        object: {type: string, description: "What has the problem, such as `application blog`, `backend web1` or `listener 443`"}
+        severity: {enum: [error, warning], description: "An error means that clients get errors, or that something may be exposed"}
+        summary: {type: string, description: "A short sentence, such as `blog is down`"}
+        condition: {type: string, description: "For programs: `down`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
+        endpoint: {type: string, description: "The address of the endpoint that is to blame, if others work"}
+        message: {type: string, description: "The cause and what to do"}
         since: {$ref: "#/components/schemas/Time"}
     StatusMember:
       type: object
       required: [id, name, role, address, state, self]
       properties:
-        id: {type: string}
-        name: {type: string}
-        host: {type: string}
+        id: {type: string, description: "Identifies this run of the process"}
+        name: {type: string, description: "Changes with each restart"}
+        host: {type: string, description: "Its machine, as documents of the shared configuration call it"}
         role: {enum: [load-balancer, backend]}
         address: {type: string}
-        state: {type: string}
+        state: {type: string, description: "`present` or `suspected`. A backend is `asked` until it has told its applications, then `confirmed`, and `away` if it has left while its applications still serve"}
         self: {type: boolean}
         trust: {enum: [none, secret, token]}
         claims:
@@ -228,9 +236,9 @@ components:
       properties:
         name: {type: string}
         protocol: {type: [string, "null"]}
-        routes: {$ref: "#/components/schemas/Names"}
+        routes: {$ref: "#/components/schemas/Names", description: "Such as `:443 blog.example.com/` or `:5432 tcp`"}
         waiting: {type: integer, description: Requests that wait for an endpoint}
-        forgotten-at: {$ref: "#/components/schemas/Time"}
+        forgotten-at: {$ref: "#/components/schemas/Time", description: "When an application without endpoints loses its routes"}
         endpoints:
           type: array
           items:
@@ -246,5 +254,5 @@ components:
               suspected: {type: boolean}
               conditions:
                 type: object
-                description: What is wrong or unusual, and since when
+                description: "What speaks against it, and since when: `suspected`, `ejected` and the other states of an endpoint"
                 additionalProperties: {$ref: "#/components/schemas/Time"}

@@ -95,6 +95,10 @@ paths:
   /api/v1/requests:
     get:
       summary: The last requests that failed or were slow, the newest first
+      description: >-
+        A request failed if the client got a status of 500 or more, an incomplete response, or none. It was slow if it
+        took three times as long as 95 of 100 requests before, and at least 0.1 seconds. Each load balancer keeps 25
+        of each kind for an application.
       parameters:
         - name: application
           in: query
@@ -143,7 +147,9 @@ paths:
   /api/v1/events:
     get:
       summary: What has changed, the newest last
-      description: Sends events as they happen if the client accepts text/event-stream
+      description: >-
+        Each load balancer remembers 1,000 events, also over a restart. With `Accept: text/event-stream`, it sends
+        events as they happen, for an hour. It has 32 such streams, 16 for one client; another one ends the oldest.
       parameters:
         - name: since
           in: query
@@ -236,6 +242,13 @@ paths:
   /api/v1/problems:
     get:
       summary: What should be fixed
+      description: >-
+        The list that status, doctor, console and alerts show: errors first, then the oldest.
+      parameters:
+        - name: limit
+          in: query
+          description: How many
+          schema: {type: integer, minimum: 0}
       responses:
         "200":
           description: The list
@@ -271,12 +284,14 @@ components:
               missing: {type: object, additionalProperties: {type: string}, description: "The other load balancers, each with a reason"}
   schemas:
     Answered:
+      description: >-
+        Every load balancer answers for all of them. Everybody who asks within half a second gets the same answer.
       type: object
       required: [at, answered, unanswered]
       properties:
-        at: {$ref: "#/components/schemas/Time"}
+        at: {$ref: "#/components/schemas/Time", description: "The time of the figures"}
         answered: {$ref: "#/components/schemas/Names"}
-        unanswered: {$ref: "#/components/schemas/Names"}
+        unanswered: {$ref: "#/components/schemas/Names", description: "Load balancers that did not answer in time. Their traffic is missing"}
     LoadBalancerList:
       allOf:
         - {$ref: "#/components/schemas/Answered"}
@@ -370,6 +385,10 @@ components:
           properties:
             events: {type: array, items: {$ref: "#/components/schemas/Event"}}
     Traffic:
+      description: >-
+        Rates cover the last 4 to 9 seconds. An error is a response with a status of 500 or more, or one that was cut
+        off; for an endpoint also a failed connection. Percentiles cover the last 34 to 69 seconds, measure the time
+        to the head of the response, and are wrong by 11 % at most. TCP applications count connections.
       type: object
       properties:
         requests-per-second: {type: number}
@@ -387,7 +406,7 @@ components:
           properties:
             name: {type: string}
             protocol: {type: [string, "null"]}
-            domains: {$ref: "#/components/schemas/Names"}
+            domains: {$ref: "#/components/schemas/Names", description: "In lists only the first 20"}
             waiting: {type: integer, description: Requests that wait for an endpoint}
             forgotten-at: {$ref: "#/components/schemas/Time"}
             errors:
@@ -421,17 +440,17 @@ components:
         - type: object
           required: [address, member, state]
           properties:
-            address: {type: string}
+            address: {type: string, description: "The key in documents. Behind a tunnel it is an invented one"}
             label: {type: string, description: "For people, such as web1:3000"}
             machine: {type: string, description: Missing for a static address}
             name: {type: string, description: "What its backend calls it, such as the name of a container. Absent for a plain port"}
             member: {type: string}
             weight: {type: integer}
             version: {type: [string, "null"]}
-            state: {enum: [fit, disabled, draining, leaving, unhealthy, ejected, suspected, unchecked, waiting, held, sleeping]}
+            state: {enum: [fit, disabled, draining, leaving, unhealthy, ejected, suspected, unchecked, waiting, held, sleeping], description: "`fit` gets requests. An operator has set `disabled` or `draining`. The backend is about to stop (`leaving`) or does not answer (`suspected`). It has failed checks (`unhealthy`) or requests (`ejected`), or has not passed its first check (`unchecked`). A deploy restarts it (`held`), it is stopped until the next request (`sleeping`), or its version must not serve yet (`waiting`)"}
             since: {$ref: "#/components/schemas/Time"}
             why: {type: string}
-            load-balancers: {$ref: "#/components/schemas/Names"}
+            load-balancers: {$ref: "#/components/schemas/Names", description: "Those that see this state, if others see another one"}
     LoadBalancer:
       allOf:
         - {$ref: "#/components/schemas/Traffic"}
@@ -504,12 +523,12 @@ components:
       type: object
       required: [object, severity, summary, message, since]
       properties:
-        object: {type: string}
-        severity: {enum: [error, warning]}
-        summary: {type: string}
-        condition: {type: string}
-        endpoint: {type: string}
-        message: {type: string}
+        object: {type: string, description: "What has the problem, such as `application blog`, `backend web1` or `listener 443`"}
+        severity: {enum: [error, warning], description: "An error means that clients get errors, or that something may be exposed"}
+        summary: {type: string, description: "A short sentence, such as `blog is down`"}
+        condition: {type: string, description: "For programs: `down`, `degraded`, `failing` or `version` for an application, `away` for a machine, `expiry` for a certificate or token. Others may occur"}
+        endpoint: {type: string, description: "The address of the endpoint that is to blame, if others work"}
+        message: {type: string, description: "The cause and what to do"}
         since: {$ref: "#/components/schemas/Time"}
         load-balancers: {$ref: "#/components/schemas/Names"}
     Event:
@@ -517,8 +536,8 @@ components:
       required: [time, severity, kind, object, message]
       properties:
         time: {$ref: "#/components/schemas/Time"}
-        severity: {enum: [info, warning, error]}
-        kind: {type: string}
+        severity: {enum: [info, warning, error], description: "With an error, clients get errors"}
+        kind: {type: string, description: "`member-joined`, `-left`, `-suspected`, `-recovered`; `load-balancer-started`; `application-appeared`, `-gone`, `-lost`, `-recovered`; `requests-failing`, `-recovered`; `version-started`, or `version-` and its state; `endpoint-` and its state; `configuration-changed`; `certificate-renewed`, `-failing`; `problem-began`, `-ended`; `master-elected`; `machine-ordered`, `-joined`, `-draining`, `-removed`, `-lost`, `-failed`; `scaling-limited`, `-dry-run`"}
         revision: {type: string, description: That a change of the configuration has made}
         undo: {type: boolean, description: Whether that is still the current revision of its document}
         object: {type: string}

@@ -3,7 +3,9 @@ paths:
   /api/v1/history:
     get:
       summary: Traffic of the last 30 days as series, with what has changed meanwhile
-      description: All traffic, or that of one application or load balancer
+      description: >-
+        All traffic, or that of one application or load balancer. Each series has 225 points. `requests`, `errors` and
+        `bytes` count each step.
       parameters:
         - {$ref: "#/components/parameters/Span"}
         - name: application
@@ -73,6 +75,9 @@ paths:
   /api/v1/overview:
     get:
       summary: The totals, the first problems, and one page of the applications
+      description: >-
+        Ask for this instead of `applications` if you ask again and again: its size does not grow with the number of
+        applications.
       parameters:
         - {$ref: "#/components/parameters/Span"}
         - name: filter
@@ -129,6 +134,10 @@ components:
   schemas:
     Series: {type: array, items: {type: [number, "null"]}}
     Usage:
+      description: >-
+        Bytes are those between clients and load balancers, without packet headers and TLS handshakes. Sleep and
+        deploys count as available, and maintenance does not count. While a load balancer is away, its requests and
+        bytes are missing.
       type: object
       properties:
         requests: {type: integer, description: "Connections for TCP and TLS, flows for UDP"}
@@ -148,15 +157,15 @@ components:
             ports: {type: array, items: {type: string}, description: "Such as 5432/tcp or 51820/udp, if there is no link"}
             machines: {$ref: "#/components/schemas/Names"}
             redirect: {type: string, description: Where it redirects all requests}
-            protection: {$ref: "#/components/schemas/Protection"}
-            partly: {$ref: "#/components/schemas/Protection"}
+            protection: {$ref: "#/components/schemas/Protection", description: "Filters that are in force for its domains"}
+            partly: {$ref: "#/components/schemas/Protection", description: "Those of them that leave out some paths, domains or clients"}
             maintenance:
               type: object
               properties:
                 message: {type: string}
                 until: {$ref: "#/components/schemas/Time"}
             problems: {type: array, description: The first 3, items: {$ref: "#/components/schemas/Problem"}}
-            total: {$ref: "#/components/schemas/Usage"}
-            trend: {$ref: "#/components/schemas/Series"}
+            total: {$ref: "#/components/schemas/Usage", description: "In the span"}
+            trend: {$ref: "#/components/schemas/Series", description: "Requests in each step of the span"}
             last-request: {$ref: "#/components/schemas/Time"}
     Protection: {type: array, items: {enum: [password, login, client-certificate, allow, deny, rate-limit]}}

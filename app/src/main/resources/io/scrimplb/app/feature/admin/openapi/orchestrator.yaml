@@ -1,6 +1,7 @@
 paths:
   /api/v1/orchestrator:
     get:
+      x-role: viewer
       summary: Who is the master, and on the master what it sees and which machines it has
       responses:
         "200":
@@ -40,6 +41,7 @@ paths:
           content: {text/plain: {schema: {type: string}}}
   /api/v1/orchestrator/forget:
     post:
+      x-role: operator
       summary: Makes the master stop counting the load balancers that are away, and a new primary stop waiting for earlier orders
       responses:
         "202":
