@@ -1,5 +1,7 @@
 package io.scrimplb.app.config;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.schema.EffectiveValue;
@@ -88,8 +90,15 @@ class SampleFilesTest {
                 .containsExactly(80, List.of("nginx.example.com"));
     }
 
-    @Test
-    void loadsAnOldApplicationFile() {
+    @ParameterizedTest
+@ValueSource(strings = {"tls-engine: jdk", "dns: {addresses-per-answer: 2}", "orchestrator: {dry-run: true, voters: 3}"})
+void aRemovedKeyGetsOneLineThatSaysWhatToDo(String key, @TempDir Path directory) {
+    assertThatThrownBy(() -> Loading.text(directory, "lb.yaml", "load-balancer-config: {" + key + "}").as(Role.LOAD_BALANCER).load())
+            .isInstanceOfSatisfying(ConfigException.class, e -> assertThat(e.problems()).singleElement().asString().contains("unknown key; remove it; "));
+}
+
+@Test
+void loadsAnOldApplicationFile() {
         ApplicationDirectory.Reading reading = new ApplicationDirectory(Loading.sample("applications")).read();
 
         assertThat(reading.problems()).isEmpty();
