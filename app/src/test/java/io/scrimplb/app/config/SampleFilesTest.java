@@ -91,7 +91,7 @@ class SampleFilesTest {
     }
 
     @ParameterizedTest
-@ValueSource(strings = {"tls-engine: jdk", "dns: {addresses-per-answer: 2}", "orchestrator: {dry-run: true, voters: 3}"})
+@ValueSource(strings = {"tls-engine: jdk", "dns: {addresses-per-answer: 2}", "orchestrator: {dry-run: true, max: 2, voters: 3}"})
 void aRemovedKeyGetsOneLineThatSaysWhatToDo(String key, @TempDir Path directory) {
     assertThatThrownBy(() -> Loading.text(directory, "lb.yaml", "load-balancer-config: {" + key + "}").as(Role.LOAD_BALANCER).load())
             .isInstanceOfSatisfying(ConfigException.class, e -> assertThat(e.problems()).singleElement().asString().contains("unknown key; remove it; "));
