@@ -1,8 +1,7 @@
 package io.scrimplb.app.config;
 
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import org.junit.jupiter.api.io.TempDir;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.scrimplb.app.config.schema.EffectiveValue;
 import io.scrimplb.app.config.schema.HostPort;
@@ -25,6 +24,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -91,14 +91,23 @@ class SampleFilesTest {
     }
 
     @ParameterizedTest
-@ValueSource(strings = {"tls-engine: jdk", "dns: {addresses-per-answer: 2}", "orchestrator: {dry-run: true, max: 2, voters: 3}"})
-void aRemovedKeyGetsOneLineThatSaysWhatToDo(String key, @TempDir Path directory) {
-    assertThatThrownBy(() -> Loading.text(directory, "lb.yaml", "load-balancer-config: {" + key + "}").as(Role.LOAD_BALANCER).load())
-            .isInstanceOfSatisfying(ConfigException.class, e -> assertThat(e.problems()).singleElement().asString().contains("unknown key; remove it; "));
-}
+    @ValueSource(
+            strings = {
+                "tls-engine: jdk",
+                "dns: {addresses-per-answer: 2}",
+                "orchestrator: {dry-run: true, max: 2, voters: 3}"
+            })
+    void aRemovedKeyGetsOneLineThatSaysWhatToDo(String key, @TempDir Path directory) {
+        assertThatThrownBy(() -> Loading.text(directory, "lb.yaml", "load-balancer-config: {" + key + "}")
+                        .as(Role.LOAD_BALANCER)
+                        .load())
+                .isInstanceOfSatisfying(
+                        ConfigException.class,
+                        e -> assertThat(e.problems()).singleElement().asString().contains("unknown key; remove it; "));
+    }
 
-@Test
-void loadsAnOldApplicationFile() {
+    @Test
+    void loadsAnOldApplicationFile() {
         ApplicationDirectory.Reading reading = new ApplicationDirectory(Loading.sample("applications")).read();
 
         assertThat(reading.problems()).isEmpty();

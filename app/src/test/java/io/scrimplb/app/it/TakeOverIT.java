@@ -64,7 +64,9 @@ class TakeOverIT {
         Waiting.until(
                 "the version that was not rolled back serves",
                 () -> visit("shop").contains("first"));
-        Waiting.until("the other one is rolled back", () -> api("applications").findValuesAsText("state").contains("rolled-back"));
+        Waiting.until(
+                "the other one is rolled back",
+                () -> api("applications").findValuesAsText("state").contains("rolled-back"));
         assertThat(visit("old")).as("the filter of a document").endsWith("403");
         assertThat(api("config/static-backends/old").path("balance").asText()).isEqualTo("sticky");
         assertThat(api("config/applications/old/revisions").path("revisions")).hasSize(2);
