@@ -168,6 +168,50 @@
 
   <profiles>
     <profile>
+      <!-- For app/dist/build: what those who embed the proxy need besides its jar. -->
+      <id>dist</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-source-plugin</artifactId>
+            <version>3.3.1</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar-no-fork</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <artifactId>maven-javadoc-plugin</artifactId>
+            <version>3.11.2</version>
+            <executions>
+              <execution>
+                <goals>
+                  <goal>jar</goal>
+                </goals>
+                <configuration>
+                  <!-- A comment leaves out what the names say. -->
+                  <doclint>all,-missing</doclint>
+                  <notimestamp>true</notimestamp>
+                  <locale>en</locale>
+                  <use>false</use>
+                  <!-- The default names an organization and a year. -->
+                  <bottom>Scrimp LB is under the MIT License.</bottom>
+                  <detectOfflineLinks>false</detectOfflineLinks>
+                  <additionalJOptions>
+                    <option>-J-XX:TieredStopAtLevel=1</option>
+                    <option>-J-XX:+UseSerialGC</option>
+                  </additionalJOptions>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- For bench/jmh. Every build compiles the benchmarks, but only this one generates the code that runs them. -->
       <id>jmh</id>
       <build>

@@ -9,10 +9,12 @@ RUN apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-1
 RUN apt-get install -y -q --no-install-recommends maven
 WORKDIR /src
 COPY . .
+# A jar in the context that is built already.
+ARG JAR=
 RUN --mount=type=cache,target=/root/.m2 \
-    mvn -B -ntp -q -Pjar-only package \
+    { [ -n "$JAR" ] || mvn -B -ntp -q -Pjar-only package; } \
  && mkdir -p /out/hello \
- && cp app/target/scrimp-proxy.jar /out/ \
+ && cp "${JAR:-app/target/scrimp-proxy.jar}" /out/scrimp-proxy.jar \
  && javac -d /out/hello app/docker/hello/Hello.java
 
 FROM ${BASE_IMAGE} AS runtime
@@ -21,7 +23,8 @@ RUN apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-1
 COPY app/docker/java-modules /
 RUN jlink --add-modules "$(grep -v '^#' /java-modules | paste -sd,)" \
       --strip-debug --no-header-files --no-man-pages --output /out/java \
- && cp --remove-destination /etc/ssl/certs/java/cacerts /out/java/lib/security/cacerts
+ && cp --remove-destination /etc/ssl/certs/java/cacerts /out/java/lib/security/cacerts \
+ && cp /usr/share/doc/openjdk-17-jre-headless/copyright /out/java/legal/
 # Netty would unpack its libraries into /tmp at each start, which a read-only container cannot.
 COPY --from=build /out/scrimp-proxy.jar /
 RUN jar --extract --file /scrimp-proxy.jar META-INF/native \
@@ -29,7 +32,7 @@ RUN jar --extract --file /scrimp-proxy.jar META-INF/native \
  && cp META-INF/native/*"$(uname -m | sed s/aarch64/aarch_64/)".so /out/native/
 
 FROM ${BASE_IMAGE} AS scrimp
-ARG VERSION=0.1.0
+ARG VERSION=1.0.0
 LABEL org.opencontainers.image.title="Scrimp LB" \
       org.opencontainers.image.description="A load balancer to which backends announce their applications" \
       org.opencontainers.image.version="${VERSION}" \

@@ -26,6 +26,12 @@ make_base_root() {
 # A download may fail once.
 again() { "$@" || "$@"; }
 
+# set_up ROOT SCRIPT [ARGUMENT]: runs the script in that system.
+set_up() {
+  quietly unshare --mount-proc="$1/proc" chroot "$1" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive \
+    sh -ec "${@:2}"
+}
+
 # What a provider gives you: systemd, sudo, curl, Python, a user. Java is only downloaded, because the package has to
 # bring it along, and the machines reach no mirror.
 make_machine_root() {
@@ -33,8 +39,7 @@ make_machine_root() {
   local new=$roots/machine.new
   rm -rf --one-file-system "$new"
   cp -a "$roots/base" "$new"
-  quietly unshare --mount-proc="$new/proc" chroot "$new" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive \
-    sh -ec '
+  set_up "$new" '
       apt-get update -q
       apt-get install -y -q --no-install-recommends systemd systemd-sysv sudo curl ca-certificates iproute2 procps python3 adduser
       apt-get install -y -q --download-only --no-install-recommends nftables
@@ -48,4 +53,20 @@ make_machine_root() {
   : >"$new/etc/resolv.conf"
   mv "$new" "$roots/machine"
   say "a machine with systemd is ready"
+}
+
+# A JDK, Maven and a user. It trusts the authorities that were added to this machine, such as that of a Maven mirror.
+make_jdk_root() {
+  [[ ! -d $roots/jdk ]] || return 0
+  local new=$roots/jdk.new
+  rm -rf --one-file-system "$new"
+  cp -a "$roots/base" "$new"
+  [[ ! -d /usr/local/share/ca-certificates ]] || cp -rL /usr/local/share/ca-certificates "$new/usr/local/share/"
+  set_up "$new" '
+    apt-get update -q
+    apt-get install -y -q --no-install-recommends default-jdk-headless maven
+    apt-get clean
+    useradd --uid 1000 --user-group reader'
+  mv "$new" "$roots/jdk"
+  say "a Debian with a JDK and Maven is ready"
 }

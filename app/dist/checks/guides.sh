@@ -6,19 +6,21 @@ docs=$top/app/docs
 providers=(acme.test my-seeds.s3.eu-west-1.amazonaws.com fra1.digitaloceanspaces.com)
 # Where blog.example.com leads.
 public=203.0.113.10
+vps=getting-started/vps.md
+aws=how-to/larger-fleets/aws.md
+digitalocean=how-to/larger-fleets/digitalocean.md
 
 check_guides() {
-  start_providers
   check_vps
   check_aws
   check_digitalocean
 }
 
-# commands_of PAGE STEP...: the blocks of commands under the headings with these numbers.
+# commands_of PAGE STEP...: the blocks of commands under the headings that begin with these numbers or words.
 commands_of() {
   local step
   for step in "${@:2}"; do
-    awk -v heading="## $step. " '
+    awk -v heading="## $step" '
       /^```/ { in_block = $0 == "```sh"; next }
       !in_block && /^## / { in_step = index($0, heading) == 1 }
       in_block && in_step { print; found = 1 }
@@ -60,7 +62,7 @@ start_providers() {
   PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 in_network internet pebble -config pebble.json -dnsserver 127.0.0.1:8053 \
     >pebble.log 2>&1 &
   await "Pebble" in_network internet curl --fail --noproxy '*' --insecure --output pebble.crt https://127.0.0.1:15000/roots/0
-  commands_of aws.md 1 | bash -e
+  commands_of $aws 1 | bash -e
   cd "$top" || return
 }
 
@@ -79,7 +81,7 @@ rent() {
   local root=$work/$1/root
   cat "$work/providers/hosts" >>"$root/etc/hosts"
   cp "$work"/providers/*.crt "$root/usr/local/share/ca-certificates/"
-  mkdir "$root/etc/systemd/system/scrimplb.service.d"
+  mkdir -p "$root/etc/systemd/system/scrimplb.service.d"
   printf '[Service]\nEnvironment=SCRIMP_LOAD_BALANCER_CONFIG_ACME_DIRECTORY=https://acme.test:14000/dir\n' \
     >"$root/etc/systemd/system/scrimplb.service.d/pebble.conf"
   boot "$1"
@@ -87,14 +89,14 @@ rent() {
 }
 
 # The example application lists the files of the documentation.
-answer='href="vps.md"'
+answer='href="getting-started/"'
 
 check_vps() {
   make_machine vps
   connect_to_internet vps $public
   rent vps
   in_network vps python3 -m http.server 3000 --bind 127.0.0.1 --directory "$docs" >/dev/null 2>&1 &
-  has "the answer at the end of vps.md" "$answer" "$(follow vps vps.md 1 2 3)"
+  has "the answer at the end of vps.md" "$answer" "$(follow vps $vps 1 2 3)"
   same "processes of the program" 1 "$(on vps pgrep -c java)"
   same "the unit" enabled "$(on vps systemctl is-enabled scrimplb)"
   same "the redirect" "https://blog.example.com/" \
@@ -147,9 +149,9 @@ check_aws() {
   start_store scrimp-lb scrimp-backend
   rent aws-lb
   rent aws-backend
-  follow aws-lb aws.md 4 >/dev/null
-  invitation=$(invitation_from aws-lb) follow aws-backend aws.md 5 >/dev/null
-  finish aws.md 6 aws-lb aws-backend 10.0.0.10
+  follow aws-lb $aws 4 >/dev/null
+  invitation=$(invitation_from aws-lb) follow aws-backend $aws 5 >/dev/null
+  finish $aws 6 aws-lb aws-backend 10.0.0.10
   say "aws.md leads to an answer by HTTPS, with the backend behind NAT, and a stranger is refused"
   ip -n internet link delete vpc
 }
@@ -167,8 +169,8 @@ check_digitalocean() {
   start_store WRITING_KEY READING_KEY
   rent do-lb
   rent do-backend
-  follow do-lb digitalocean.md 2 >/dev/null
-  invitation=$(invitation_from do-lb) follow do-backend digitalocean.md 3 >/dev/null
-  finish digitalocean.md 4 do-lb do-backend 10.114.0.2
+  follow do-lb $digitalocean 2 >/dev/null
+  invitation=$(invitation_from do-lb) follow do-backend $digitalocean 3 >/dev/null
+  finish $digitalocean 4 do-lb do-backend 10.114.0.2
   say "digitalocean.md leads to an answer by HTTPS, and a stranger is refused"
 }

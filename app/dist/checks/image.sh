@@ -41,8 +41,13 @@ build_images() {
   local options=()
   [[ ! -d ~/.m2/repository ]] || options=(--volume ~/.m2/repository:/root/.m2/repository:O)
   options+=(--isolation chroot --format docker --layers --build-arg BASE_IMAGE=localhost/debian --file "$docker/Dockerfile")
-  quietly buildah build "${options[@]}" --tag scrimp-lb "$top"
+  # From the sources, as the compose files do.
   quietly buildah build "${options[@]}" --tag scrimp-lb-hello --target hello "$top"
+  # From the jar, as a release does.
+  IMAGE_BUILDER=buildah BASE_IMAGE=localhost/debian BUILDAH_ISOLATION=chroot BUILDAH_LAYERS=true \
+    quietly "$top/app/dist/build-image" "$release/scrimp-proxy.jar" "$work/image.tar"
+  quietly buildah rmi docker.io/library/scrimp-lb
+  quietly podman load --input "$work/image.tar"
   say "the images are built; they add $((($(size_of scrimp-lb) - $(size_of debian)) / 1000000)) MB to Debian"
 }
 

@@ -5,7 +5,8 @@
 build_release() {
   mkdir -p "$work/$1"
   tar -C "$top" --exclude=target --exclude=.git -c . | tar -C "$work/$1" -x --touch --no-same-permissions
-  quietly "$work/$1/app/dist/build"
+  # The part 'image' builds it.
+  IMAGE_BUILDER=none quietly "$work/$1/app/dist/build"
   say "the release is built in $1"
 }
 
@@ -14,9 +15,23 @@ check_release() {
     umask 077
     TZ=Pacific/Auckland LC_ALL=C build_release second/place
   )
-  diff -r "$release" "$work/second/place/app/target/release" || fail "two builds differ"
-  same "files with a checksum" 3 "$(cd "$release" && sha256sum --check SHA256SUMS | grep -c OK)"
+  local each
+  for each in first second/place; do
+    cp -r "$work/$each/app/target/release" "$work/$each/compared"
+    # jlink does not promise the same bytes.
+    tar -C "$work/$each/compared" --exclude=modules -xf "$work/$each"/compared/*.tar.gz
+  done
+  diff -r --exclude='*.tar.gz' --exclude=SHA256SUMS "$work"/{first,second/place}/compared || fail "two builds differ"
+  same "files with a checksum" 7 "$(cd "$release" && sha256sum --check SHA256SUMS | grep -c OK)"
   say "two builds give the same bytes"
+
+  has "the sources" io/scrimplb/proxy/ProxyServer.java "$(jar --list --file "$release"/*-sources.jar)"
+  has "the javadoc" io/scrimplb/proxy/ProxyServer.html "$(jar --list --file "$release"/*-javadoc.jar)"
+  dpkg-deb --extract "$deb" "$work/unpacked"
+  for each in "$work/unpacked/usr" "$work"/first/compared/scrimp-*/; do
+    check_links "$each/share/doc/scrimplb"
+  done
+  say "proxy-core has its sources and javadoc, and the links of the packaged documentation work"
 
   quietly lintian --allow-root --fail-on error,warning "$release"/*.deb
   say "lintian has no error and no warning"
@@ -32,4 +47,20 @@ for part in parts:
     assert {each["license"].get("id") for each in part["licenses"]} & named, part["name"]
 END
   say "the list of the jar's parts names libraries and licenses"
+}
+
+# check_links DIRECTORY: each link leads to a file, and those between pages and to pictures are still there.
+check_links() {
+  python3 - "$1" "$top/app/docs" <<'END' || fail "the links in $1"
+import pathlib, re, sys
+packaged, source = (pathlib.Path(each).resolve() for each in sys.argv[1:])
+def links(page):
+    return set(re.findall(r"\]\(([^)#:\s]+)[#)]", page.read_text()))
+for page in packaged.rglob("*.md"):
+    for link in links(page):
+        assert (page.parent / link).exists(), (page, link)
+for page in source.rglob("*.md"):
+    inner = {link for link in links(page) if source in (page.parent / link).resolve().parents and "docs/" not in link}
+    assert inner <= links(packaged / page.relative_to(source)), page
+END
 }

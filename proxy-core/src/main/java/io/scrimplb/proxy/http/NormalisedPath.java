@@ -55,7 +55,7 @@ public final class NormalisedPath {
                 : new String(path.bytes(), path.offset(), path.length(), StandardCharsets.UTF_8);
     }
 
-    /** Whether every program understands the path in the same way. If not, {@link AmbiguousPaths} checks it. */
+    /** Whether every program understands the path in the same way. If not, {@code AmbiguousPaths} checks it. */
     public boolean isPlain() {
         return plain;
     }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Refuses and ends the connections of {@linkplain BannedClients banned clients}. A channel is judged on its event loop. */
+/** Refuses and ends the connections of banned clients. A channel is judged on its event loop. */
 public final class BannedConnections {
     /** Many changes within this time cause one search for open connections. */
     private static final long SEARCH_DELAY_MILLIS = 100;
