@@ -23,8 +23,7 @@ RUN apt-get update -q && apt-get install -y -q --no-install-recommends openjdk-1
 COPY app/docker/java-modules /
 RUN jlink --add-modules "$(grep -v '^#' /java-modules | paste -sd,)" \
       --strip-debug --no-header-files --no-man-pages --output /out/java \
- && cp --remove-destination /etc/ssl/certs/java/cacerts /out/java/lib/security/cacerts \
- && cp /usr/share/doc/openjdk-17-jre-headless/copyright /out/java/legal/
+ && cp --remove-destination /etc/ssl/certs/java/cacerts /out/java/lib/security/cacerts
 # Netty would unpack its libraries into /tmp at each start, which a read-only container cannot.
 COPY --from=build /out/scrimp-proxy.jar /
 RUN jar --extract --file /scrimp-proxy.jar META-INF/native \

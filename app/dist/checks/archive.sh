@@ -6,10 +6,13 @@ check_archive() {
   make_machine bare
   cp "$release"/scrimp-*-linux-*.tar.gz "$root/home/admin/"
   connect_to_internet bare "$public"
-  # The archive's Java trusts only the public authorities.
+  # The archive's Java trusts only the public authorities, and the load needs a port without TLS.
   mkdir "$root/etc/systemd/system/scrimplb.service.d"
-  printf '[Service]\nEnvironment=SCRIMP_LOAD_BALANCER_CONFIG_ACME_CA=/usr/local/share/ca-certificates/providers.crt\n' \
-    >"$root/etc/systemd/system/scrimplb.service.d/authority.conf"
+  cat >"$root/etc/systemd/system/scrimplb.service.d/archive.conf" <<END
+[Service]
+Environment=SCRIMP_LOAD_BALANCER_CONFIG_ACME_CA=/usr/local/share/ca-certificates/providers.crt
+Environment=SCRIMP_LOAD_BALANCER_CONFIG_PLAIN_PORTS=8600
+END
   rent bare
   same "Java on the machine" "" "$(on bare sh -c 'command -v java; ls /usr/lib/jvm 2>/dev/null; true')"
   in_network bare python3 "$checks/application.py" 3000 2>/dev/null &

@@ -27,6 +27,7 @@ check_release() {
 
   has "the sources" io/scrimplb/proxy/ProxyServer.java "$(jar --list --file "$release"/*-sources.jar)"
   has "the javadoc" io/scrimplb/proxy/ProxyServer.html "$(jar --list --file "$release"/*-javadoc.jar)"
+  quietly grep "GNU General Public License" "$work"/first/compared/scrimp-*/lib/scrimplb/java/legal/java.base/LICENSE
   dpkg-deb --extract "$deb" "$work/unpacked"
   for each in "$work/unpacked/usr" "$work"/first/compared/scrimp-*/; do
     check_links "$each/share/doc/scrimplb"
