@@ -34,7 +34,7 @@ jobs:
             files: scrimp*
           # The other files are the same for all processors.
           - runner: ubuntu-24.04-arm
-            files: scrimp-*-aarch64.tar.gz
+            files: scrimp-*-aarch64.tar*
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 30
     steps:
@@ -57,7 +57,7 @@ jobs:
           tar -C "$RUNNER_TEMP" -xf app/target/release/scrimp-*-linux-*.tar.gz
           "$RUNNER_TEMP/scrimp-${GITHUB_REF_NAME#v}/bin/scrimp" --version | grep -F "${GITHUB_REF_NAME#v}"
           docker image rm scrimp-lb
-          docker load --input app/target/release/scrimp-*-image-*.tar.gz
+          docker load --input app/target/release/scrimp-*-image-*.tar
           docker run --rm --pull never scrimp-lb --version | grep -F "${GITHUB_REF_NAME#v}"
       - uses: actions/upload-artifact@v4
         with:
