@@ -60,8 +60,10 @@ def links(page):
 for page in packaged.rglob("*.md"):
     for link in links(page):
         assert (page.parent / link).exists(), (page, link)
+files = set(source.rglob("*"))
 for page in source.rglob("*.md"):
-    inner = {link for link in links(page) if source in (page.parent / link).resolve().parents and "docs/" not in link}
-    assert inner <= links(packaged / page.relative_to(source)), page
+    inner = {link for link in links(page) if (page.parent / link).resolve() in files and "docs/" not in link}
+    lost = inner - links(packaged / page.relative_to(source))
+    assert not lost, (page, lost)
 END
 }
