@@ -64,10 +64,10 @@ public final class Summary {
     /** A test that has ended itself has no message, but a stack trace that begins with the reason. */
     private static String reason(Element skip) {
         String text = skip.hasAttribute("message") ? skip.getAttribute("message") : skip.getTextContent();
-        return text.lines()
+        return text.replaceFirst("^(\\S+Exception:\\s*)?(Assumption failed: )?", "")
+                .lines()
                 .findFirst()
-                .orElse("no reason given")
-                .replaceFirst("^(\\S+Exception: )?(Assumption failed: )?", "");
+                .orElse("no reason given");
     }
 
     private static boolean has(Element test, String outcome) {

@@ -15,7 +15,8 @@ final class SummaryTest {
                     <testsuite>
                       <testcase/><testcase/><testcase/><testcase><failure/></testcase><testcase><error/></testcase>
                       <testcase><skipped message="slow"/></testcase><testcase><skipped message="slow"/></testcase>
-                      <testcase><skipped>org.opentest4j.TestAbortedException: Assumption failed: needs root
+                      <testcase><skipped>org.opentest4j.TestAbortedException:
+                        Assumption failed: needs root
                         at a.B.c</skipped></testcase>
                     </testsuite>""");
         }

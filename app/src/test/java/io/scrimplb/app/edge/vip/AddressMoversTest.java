@@ -45,7 +45,9 @@ class AddressMoversTest {
     void theHostsOwnAddressIsRefusedBecauseItWouldExpire() {
         String message = String.valueOf(catchIOException(new KernelAddresses(LOOPBACK, "lo")::check));
 
-        assumeTrue(!message.contains("install the package iproute2") || "true".equals(System.getenv("CI")), message);
+        assumeTrue(
+                !message.contains("install the package iproute2") || "true".equals(System.getenv("CI")),
+                "ip is not installed");
         assertThat(message).contains("this host has " + LOOPBACK.get(0).ip().getHostAddress() + " already");
     }
 }

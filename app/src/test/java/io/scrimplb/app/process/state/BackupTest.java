@@ -159,7 +159,7 @@ final class BackupTest {
 
     @Test
     void rootFollowsNoLinkOfAUserToOtherFilesAndGivesADirectoryBack() throws IOException {
-        assumeTrue(System.getProperty("user.name").equals("root"));
+        assumeTrue(System.getProperty("user.name").equals("root"), "only root can give a file to another user");
         Backup backup = backup();
         Path link = Files.createSymbolicLink(directory.resolve("link"), state);
         Files.setAttribute(link, "unix:uid", 4711, LinkOption.NOFOLLOW_LINKS);
