@@ -55,6 +55,9 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     /** A backend connects again within a second or two. */
     private static final Duration FIRST_TUNNELS = Duration.ofSeconds(5);
 
+    /** Longer than requests are held, and short enough for the time limit of a reload by systemd. */
+    private static final Duration HOLDS = Duration.ofSeconds(90);
+
     /** Settings with which the proxy uses epoll if it can. */
     private static final Set<ProxyOptions.Transport> EPOLL =
             EnumSet.of(ProxyOptions.Transport.AUTO, ProxyOptions.Transport.EPOLL);
@@ -144,6 +147,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
                         + (missing == null ? "; restart it instead" : ", and it cannot be used: " + missing));
             }
             WarmUp.beforeReplacing(config.config().loadBalancer().tls().on());
+            before.awaitHolds(HOLDS, signals::isOver);
             if (signals.isOver()) {
                 before.abort(STOPPED);
                 throw failure(STOPPED);
@@ -268,6 +272,11 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
     @Override
     public boolean isReady() {
         return running.notReady().isEmpty();
+    }
+
+    @Override
+    public Set<String> held() {
+        return running.held();
     }
 
     @Override

@@ -38,6 +38,9 @@ public final class Roster implements AutoCloseable {
     /** Between two messages without news, which repair a loss and keep the clocks in step. */
     static final Duration REPEAT = Duration.ofSeconds(15);
 
+    /** Time for a new process to take the place of one that it replaces. */
+    static final Duration REPLACEMENT = Duration.ofSeconds(30);
+
     private static final Duration CLOSE_LIMIT = Duration.ofSeconds(1);
 
     private record Finishing(String name, String address, BooleanSupplier runs) {}
@@ -276,6 +279,13 @@ public final class Roster implements AutoCloseable {
         return names(one -> one.state() == State.ACTIVE);
     }
 
+    /** Those of {@link #unreachable} that are not being replaced by a new process. */
+    public synchronized List<String> lost() {
+        return names(one -> one.state() == State.ACTIVE
+                && finishing.values().stream()
+                        .noneMatch(process -> process.address().equals(one.address())));
+    }
+
     /** Those that cannot be asked what they have in flight: the {@link #unreachable} ones, and those that stop and finish their requests. */
     public synchronized List<String> unaccounted() {
         return Stream.concat(
@@ -351,6 +361,15 @@ public final class Roster implements AutoCloseable {
             drainTime = inFlight;
             stopping = true;
             change(one -> one.address().equals(self), State.STOPPED);
+        }
+        send();
+        close();
+    }
+
+    /** Tells the others that a new process is about to take this place while this one still serves, and closes. */
+    public void release() {
+        synchronized (this) {
+            drainTime = REPLACEMENT;
         }
         send();
         close();

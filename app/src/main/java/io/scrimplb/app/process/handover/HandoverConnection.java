@@ -28,6 +28,7 @@ final class HandoverConnection implements AutoCloseable {
     static final String TYPE = "type";
     static final String HELLO = "hello";
     static final String WELCOME = "welcome";
+    static final String HOLDS = "holds";
     static final String SOCKETS = "sockets";
     static final String RELEASE = "release";
     static final String RELEASED = "released";
@@ -96,12 +97,17 @@ final class HandoverConnection implements AutoCloseable {
      * @throws HandoverException if another one comes, or none
      */
     JsonNode receive(String type, Duration limit) throws HandoverException {
+        return receive(type, type, limit);
+    }
+
+    /** As {@link #receive(String, Duration)}, where a message of an optional type may come first. Returns either. */
+    JsonNode receive(String optional, String type, Duration limit) throws HandoverException {
         JsonNode message = parse(line(limit));
         String found = message.path(TYPE).asText();
         if (found.equals(ABORT)) {
             throw new HandoverException(Kind.REFUSED, message.path(REASON).asText("it gives no reason"));
         }
-        if (!found.equals(type)) {
+        if (!found.equals(type) && !found.equals(optional)) {
             throw new HandoverException(Kind.SILENT, "it said \"" + found + "\" instead of \"" + type + "\"");
         }
         return message;

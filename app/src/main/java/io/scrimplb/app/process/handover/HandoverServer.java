@@ -180,9 +180,10 @@ public final class HandoverServer implements AutoCloseable {
                 "process {}, version {}, is about to replace this one",
                 successor,
                 hello.path("version").asText());
-        connection.send(
-                introduction(connection, HandoverConnection.WELCOME, version).put("ready", process.isReady()));
-        JsonNode request = connection.receive(HandoverConnection.SOCKETS, PREPARATION);
+        connection.send(introduction(connection, HandoverConnection.WELCOME, version)
+                .put("ready", process.isReady())
+                .put(HandoverConnection.HOLDS, true));
+        JsonNode request = awaitRequestForSockets(connection);
         boolean wanted = false;
         try {
             offer(connection, request.path("to").asText());
@@ -196,6 +197,19 @@ public final class HandoverServer implements AutoCloseable {
             }
         }
         return wanted && !replace(connection, successor);
+    }
+
+    /** Meanwhile it answers the questions about holds. */
+    private JsonNode awaitRequestForSockets(HandoverConnection connection) throws HandoverException {
+        while (true) {
+            JsonNode request = connection.receive(HandoverConnection.HOLDS, HandoverConnection.SOCKETS, PREPARATION);
+            if (request.path(HandoverConnection.TYPE).asText().equals(HandoverConnection.SOCKETS)) {
+                return request;
+            }
+            ObjectNode answer = connection.message(HandoverConnection.HOLDS);
+            process.held().forEach(answer.putArray("applications")::add);
+            connection.send(answer);
+        }
     }
 
     private void offer(HandoverConnection connection, String name) throws HandoverException, IOException {

@@ -12,6 +12,9 @@ public interface ReplaceableProcess {
     /** Whether clients can be sent here. If so, the new process has to get ready too before it may replace this one. */
     boolean isReady();
 
+    /** Names of the applications that are being deployed or woken. After {@link #release}, nobody would let their requests go on. */
+    Set<String> held();
+
     /** The sockets and keys for the new process. The descriptors still belong to this process. */
     HandoverState offer();
 

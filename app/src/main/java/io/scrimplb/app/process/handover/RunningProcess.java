@@ -12,10 +12,13 @@ import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -32,6 +35,9 @@ public final class RunningProcess implements AutoCloseable {
 
     private static final long SEARCH_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+    /** Time after the last hold in which {@code scrimp deploy} fetches its result. */
+    private static final Duration AFTER_HOLD = Duration.ofSeconds(1);
+
     /** Where descriptors arrive. Not longer than the name of the other socket, because the length of such a path is limited. */
     private static final String OWN_SOCKET =
             Long.toString(ProcessHandle.current().pid());
@@ -41,15 +47,17 @@ public final class RunningProcess implements AutoCloseable {
     private final Path directory;
     private final HandoverConnection connection;
     private final boolean ready;
+    private final boolean tellsHolds;
     private final Optional<ProcessHandle> process;
     private boolean ended;
     private boolean silent;
 
-    private RunningProcess(Path directory, HandoverConnection connection, boolean ready, long pid) {
-        this.process = ProcessHandle.of(pid);
+    private RunningProcess(Path directory, HandoverConnection connection, JsonNode welcome) {
+        this.process = ProcessHandle.of(welcome.path("pid").asLong());
         this.directory = directory;
         this.connection = connection;
-        this.ready = ready;
+        this.ready = welcome.path("ready").asBoolean();
+        this.tellsHolds = welcome.path(HandoverConnection.HOLDS).asBoolean();
     }
 
     /**
@@ -122,11 +130,7 @@ public final class RunningProcess implements AutoCloseable {
                     welcome.path("pid").asLong(),
                     welcome.path("version").asText());
             greeted = true;
-            return Optional.of(new RunningProcess(
-                    directory,
-                    connection,
-                    welcome.path("ready").asBoolean(),
-                    welcome.path("pid").asLong()));
+            return Optional.of(new RunningProcess(directory, connection, welcome));
         } catch (HandoverException e) {
             if (e.kind() == Kind.GONE) {
                 throw new IOException(e.getMessage(), e);
@@ -156,6 +160,58 @@ public final class RunningProcess implements AutoCloseable {
             log.warn("the running process has ended before it was replaced");
         }
         return ended;
+    }
+
+    /**
+     * Waits until the other process has no {@link ReplaceableProcess#held} applications, or has ended.
+     *
+     * @param limit so that no backend can prevent a replacement
+     * @param enough ends the wait early
+     * @throws HandoverException if it does not answer
+     */
+    public void awaitHolds(Duration limit, BooleanSupplier enough) throws HandoverException {
+        long start = System.nanoTime();
+        long quietAt = start;
+        boolean logged = false;
+        while (tellsHolds && !enough.getAsBoolean()) {
+            List<String> held = held();
+            long now = System.nanoTime();
+            if (held.isEmpty() && now - quietAt >= 0) {
+                return;
+            }
+            if (now - start >= limit.toNanos()) {
+                log.warn("the wait is over after {} s; requests that are still held may fail", limit.toSeconds());
+                return;
+            }
+            if (!held.isEmpty()) {
+                if (!logged) {
+                    log.info(
+                            "waiting at most {} s for the deploy or start of {}",
+                            limit.toSeconds(),
+                            String.join(", ", held));
+                }
+                logged = true;
+                quietAt = now + AFTER_HOLD.toNanos();
+            }
+            LockSupport.parkNanos(SEARCH_PAUSE_NANOS);
+        }
+    }
+
+    private List<String> held() throws HandoverException {
+        List<String> names = new ArrayList<>();
+        try {
+            connection.send(connection.message(HandoverConnection.HOLDS));
+            connection
+                    .receive(HandoverConnection.HOLDS, ANSWER)
+                    .path("applications")
+                    .forEach(name -> names.add(name.asText()));
+        } catch (HandoverException e) {
+            // If it has ended, the next step finds that too.
+            if (e.kind() != Kind.GONE) {
+                throw e;
+            }
+        }
+        return names;
     }
 
     /**

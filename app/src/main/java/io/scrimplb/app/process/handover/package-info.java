@@ -8,8 +8,10 @@
  * <pre>
  * new process                            running process
  * hello {protocol, version, pid}
- *                                        welcome {protocol, version, pid, ready}
+ *                                        welcome {protocol, version, pid, ready, holds}
  * warms up; its end costs nothing
+ * holds {}, if the welcome has offered it, until there are none
+ *                                        holds {applications}
  * sockets {to}
  *                                        sockets {listeners, ticket-keys, applications}, and the descriptors to
  *                                        the Unix socket "to"

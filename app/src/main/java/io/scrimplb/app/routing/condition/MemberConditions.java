@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -110,6 +111,18 @@ public final class MemberConditions implements MembershipEvents, Feature {
             BackendCondition silent = new BackendCondition(Optional.empty(), Set.of(), Optional.empty());
             conditionChanged(backend, conditions.getOrDefault(backend.id(), silent));
         }
+    }
+
+    /** Names of the applications that are being deployed, or that sleep while requests wait for them. Sorted. */
+    public synchronized Set<String> held() {
+        Set<String> names = new TreeSet<>();
+        conditions.forEach((id, condition) -> {
+            String handle = handles.get(id);
+            if (handle != null) {
+                condition.drain().ifPresent(request -> names.addAll(usage.held(handle, request)));
+            }
+        });
+        return names;
     }
 
     /** The load that a backend has told last. */

@@ -9,8 +9,10 @@ import io.scrimplb.membership.HoldMode;
 import io.scrimplb.proxy.MemberReports;
 import io.scrimplb.proxy.UpstreamUsage;
 import io.scrimplb.proxy.health.Hold;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
@@ -39,6 +41,18 @@ record UsageAnswers(MemberReports endpoints, Function<String, Map<String, Versio
     /** Whether the backend waits for a change of the answer. */
     static boolean isUrgent(DrainRequest request) {
         return request.holds().containsValue(HoldMode.PAUSE) || request.holds().containsValue(HoldMode.SWITCH);
+    }
+
+    /** As {@link MemberConditions#held}, for one backend. */
+    List<String> held(String handle, DrainRequest request) {
+        List<String> names = new ArrayList<>();
+        endpoints.usage(handle, request.holds().keySet()).forEach((name, found) -> {
+            HoldMode mode = request.holds().get(name);
+            if (mode == HoldMode.PAUSE || mode == HoldMode.SWITCH || (mode == HoldMode.SLEEP && found.waiting() > 0)) {
+                names.add(name);
+            }
+        });
+        return names;
     }
 
     /** The usage of all applications that a request names. Also tries the endpoints that the backend wants to switch to. */

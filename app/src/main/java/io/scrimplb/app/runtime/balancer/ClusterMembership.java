@@ -151,7 +151,7 @@ final class ClusterMembership implements Feature {
                         .called("unpublished", "")));
         // After a start, it takes a moment to find the others.
         if (System.nanoTime() - createdNanos > FINDING_OTHERS.toNanos() || wasWithOthers) {
-            for (String name : roster.unreachable()) {
+            for (String name : roster.lost()) {
                 found.add(new Problem(
                                 new Subject("load balancer", name),
                                 "it has left the cluster without saying goodbye: start it again, or mend the network; if it is gone for good, send DELETE to /api/v1/load-balancers/"
@@ -288,6 +288,12 @@ final class ClusterMembership implements Feature {
         publication.ifPresent(SeedPublication::withdraw);
         wasOnlyBalancer = count(Role.LOAD_BALANCER) <= 1;
         membership().ifPresent(Membership::close);
+    }
+
+    @Override
+    public void release() {
+        roster.release();
+        close();
     }
 
     /** Leaves the cluster and closes the seed source. Idempotent. */

@@ -121,6 +121,7 @@ public final class LoadBalancer implements RunningRole {
     private final Roster roster;
     private final ClusterMembership cluster;
     private final ControlLoop control;
+    private final MemberConditions conditions;
     private final ActiveConfig config;
     private final LocalApplications local;
     private final HostedApplications hosted;
@@ -186,7 +187,7 @@ public final class LoadBalancer implements RunningRole {
                 certificates.material(),
                 heapBytes);
         var savedBackends = new SavedBackends(files, mark, clock);
-        var conditions = new MemberConditions(proxy.members(), cluster::progress);
+        this.conditions = new MemberConditions(proxy.members(), cluster::progress);
         var checks = new SharedHealthChecks(proxy.healthChecks(), peers);
         Parents parents = settings.parents().isEmpty()
                 ? null
@@ -460,6 +461,11 @@ public final class LoadBalancer implements RunningRole {
     public List<String> notReady() {
         List<String> reasons = readiness.notReady();
         return reasons.isEmpty() && !dns.isOpen() ? List.of("the DNS port is not open") : reasons;
+    }
+
+    /** As {@link MemberConditions#held}. */
+    public Set<String> held() {
+        return conditions.held();
     }
 
     public ProxyEngine proxy() {

@@ -101,6 +101,19 @@ final class RosterTest {
     }
 
     @Test
+    void oneThatIsBeingReplacedIsLostOnlyIfNoProcessComes() {
+        roster(c).release();
+        fleet.run(100);
+        c.kill();
+        settle();
+        assertThat(roster(a).unreachable()).containsExactly("lb-c");
+        assertThat(roster(a).lost()).isEmpty();
+
+        fleet.run(Roster.REPLACEMENT.toMillis());
+        assertThat(roster(a).lost()).containsExactly("lb-c");
+    }
+
+    @Test
     void aReplacedProcessIsUnaccountedWhileItRuns() {
         AtomicBoolean runs = new AtomicBoolean(true);
         roster(a).replaced(runs::get, Duration.ofSeconds(30));

@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,7 @@ class HandoverTest {
     private FileDescriptor[] pipe;
     private HandoverServer server;
     private Optional<String> obstacle = Optional.empty();
+    private final AtomicInteger questionsUntilRelease = new AtomicInteger();
 
     @BeforeEach
     void start() throws IOException {
@@ -80,6 +82,11 @@ class HandoverTest {
         @Override
         public boolean isReady() {
             return true;
+        }
+
+        @Override
+        public Set<String> held() {
+            return questionsUntilRelease.getAndDecrement() > 0 ? Set.of("blog") : Set.of();
         }
 
         @Override
@@ -147,6 +154,23 @@ class HandoverTest {
         server.close();
         server = open(SOON);
         find().close();
+    }
+
+    @Test
+    void theNewProcessWaitsForAHoldButNotForEver() throws Exception {
+        try (RunningProcess running = find()) {
+            questionsUntilRelease.set(3);
+            running.awaitHolds(SOON, () -> false);
+            assertThat(questionsUntilRelease.get()).isNegative();
+
+            questionsUntilRelease.set(Integer.MAX_VALUE);
+            running.awaitHolds(Duration.ofMillis(50), () -> false);
+            assertThat(calls).isEmpty();
+
+            new FileDescriptor(running.takeOver().sockets().get(ADDRESS).get(0)).close();
+            running.dismiss(Set.of(ADDRESS));
+        }
+        awaitCalls("release", "replaced");
     }
 
     @Test

@@ -115,6 +115,18 @@ class MemberConditionsTest {
     }
 
     @Test
+    void onlyADeployOrAWaitingRequestCountsAsHeld() {
+        conditions.known(KNOWN);
+        for (HoldMode mode : HoldMode.values()) {
+            var request = new DrainRequest(1, false, Set.of(), Map.of("db", mode));
+            conditions.conditionChanged(WEB, new BackendCondition(Optional.of(request), Set.of(), Optional.empty()));
+            assertThat(conditions.held())
+                    .as("%s", mode)
+                    .isEqualTo(mode == HoldMode.PAUSE || mode == HoldMode.SWITCH ? Set.of("db") : Set.of());
+        }
+    }
+
+    @Test
     void aMemberThatLeftGetsNoAnswer() {
         conditions.conditionChanged(WEB, draining(7));
         conditions.viewChanged(new ClusterView(LB, List.of(LB), Set.of()));
