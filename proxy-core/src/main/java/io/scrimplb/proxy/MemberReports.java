@@ -63,6 +63,17 @@ public final class MemberReports {
         apply(member, report, current.get());
     }
 
+    /** No report will come any more. So requests get 503 where they would wait for the end of a hold. */
+    public synchronized void abandonHolds() {
+        CompiledSpec spec = current.get();
+        spec.forEachEndpoint(endpoint -> {
+            endpoint.state().health().abandonHolds();
+            if (endpoint.state().health().isHeld()) {
+                spec.upstream(endpoint.key().upstream()).queue().wake(Integer.MAX_VALUE);
+            }
+        });
+    }
+
     /** Forgets the reports of all other members. */
     public void retain(Set<String> members) {
         reports.keySet().retainAll(members);

@@ -31,6 +31,8 @@ public final class EndpointHealth {
     private volatile boolean readyInSpec = true;
     private boolean readyReported = true;
     private Hold holdReported = Hold.NONE;
+
+    private boolean abandoned;
     private boolean stoppedInSpec;
     private boolean leavingInSpec;
     private boolean leavingReported;
@@ -110,8 +112,15 @@ public final class EndpointHealth {
         updateHold();
     }
 
+    /** From now on no request waits for a hold, because nobody would end it. */
+    public synchronized void abandonHolds() {
+        abandoned = true;
+        updateHold();
+    }
+
     private void updateHold() {
-        Hold next = stoppedInSpec && holdReported == Hold.NONE ? Hold.SLEEPING : holdReported;
+        Hold wanted = stoppedInSpec && holdReported == Hold.NONE ? Hold.SLEEPING : holdReported;
+        Hold next = abandoned && wanted.isWorthWaiting() ? Hold.START_FAILED : wanted;
         wakeUpAsked = false;
         boolean changes = isHeld() != (next != Hold.NONE);
         if (changes) {

@@ -256,6 +256,20 @@ class HoldTest {
     }
 
     @Test
+    void noRequestWaitsForAHoldThatNobodyWillEnd() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()));
+        hold(a.address(), Hold.SLEEPING);
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        until(() -> usage(a.address()).waiting() == 1);
+
+        proxy.server().members().abandonHolds();
+
+        assertThat(client.response().text()).contains("could not be started");
+        hold(a.address(), Hold.NONE);
+        assertThat(get("/").text()).isEqualTo("a");
+    }
+
+    @Test
     void aStoppedEndpointIsHeldBeforeItsMemberHasReported() {
         EndpointSpec stopped = new EndpointSpec(
                 "web",

@@ -561,6 +561,8 @@ public final class LoadBalancer implements RunningRole {
             // The new process answers DNS queries by now, and the answers here are getting old.
             dns.close();
         }
+        // The cluster is left, so such a request would wait for the whole drain time, and then be cut off.
+        proxy.members().abandonHolds();
         Duration limit = drainTime();
         log.info("draining: {} in flight, at most {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
