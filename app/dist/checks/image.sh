@@ -46,6 +46,8 @@ build_images() {
   # From the jar, as a release does.
   IMAGE_BUILDER=buildah BASE_IMAGE=localhost/debian BUILDAH_ISOLATION=chroot BUILDAH_LAYERS=true \
     quietly "$top/app/dist/build-image" "$release/scrimp-proxy.jar" "$work/image.tar"
+  # buildah leaves the container of the last stage behind.
+  quietly buildah rm --all
   quietly buildah rmi docker.io/library/scrimp-lb
   quietly podman load --input "$work/image.tar"
   say "the images are built; they add $((($(size_of scrimp-lb) - $(size_of debian)) / 1000000)) MB to Debian"
