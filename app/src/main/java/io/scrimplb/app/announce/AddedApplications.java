@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  * has locked it offers them. Thread-safe.
  */
 final class AddedApplications implements ApplicationSource {
+    static final String NAME = "scrimp add";
     static final String FILE = "applications.json";
 
     private static final String APPLICATIONS = "applications";
@@ -49,7 +50,7 @@ final class AddedApplications implements ApplicationSource {
 
     @Override
     public String name() {
-        return "scrimp add";
+        return NAME;
     }
 
     @Override

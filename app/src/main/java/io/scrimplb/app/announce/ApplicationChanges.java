@@ -234,6 +234,11 @@ public final class ApplicationChanges implements MembershipEvents {
             refuseIfDefined(name);
             return Optional.empty();
         }
+        Optional<String> origin = announcer.origin(name).filter(place -> !place.equals(AddedApplications.NAME));
+        if (origin.isPresent()) {
+            return Optional.of(new Effects(
+                    List.of(name + " is still served, as " + origin.get() + " defines it"), List.of(), false));
+        }
         // An application can be removed also while no load balancer answers.
         Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
@@ -256,7 +261,6 @@ public final class ApplicationChanges implements MembershipEvents {
         } catch (IOException e) {
             throw new RefusedException(String.valueOf(e.getMessage()));
         }
-        refuseIfDefined(name);
     }
 
     private void refuseIfDefined(String name) throws RefusedException {
@@ -270,8 +274,9 @@ public final class ApplicationChanges implements MembershipEvents {
         if (origin.equals(DockerConfig.NAME)) {
             return "delete its containers, or take their labels off";
         }
-        return origin.startsWith("--")
-                ? "start the process without that flag"
-                : "remove it there, and run: scrimp reload";
+        if (origin.startsWith("--")) {
+            return "start the process without that flag";
+        }
+        return origin.contains(".scrimp.") ? "remove it there" : "remove it there, and run: scrimp reload";
     }
 }

@@ -4,15 +4,18 @@ import io.scrimplb.app.config.ConfigLoader;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.schema.ValueOrigin;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /** The applications of the configuration file and of {@code --app}. Thread-safe. */
 final class ConfiguredApplications implements ApplicationSource {
+    private final Set<String> flags;
     private volatile LoadedConfig loaded;
     private Consumer<Contents> consumer = contents -> {};
 
     ConfiguredApplications(LoadedConfig loaded) {
         this.loaded = loaded;
+        this.flags = loaded.applicationsOfFlags();
     }
 
     @Override
@@ -23,6 +26,10 @@ final class ConfiguredApplications implements ApplicationSource {
     @Override
     public String origin(String application) {
         return loaded.originOf(application).map(ValueOrigin::toString).orElse(name());
+    }
+
+    boolean isFlag(String application) {
+        return flags.contains(application);
     }
 
     /** Both roles read the same file unless they are told otherwise. */

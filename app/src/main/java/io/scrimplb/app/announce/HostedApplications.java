@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 
 /** The features for the applications of this machine. A role creates one, and decides in which order they start and stop. Thread-safe. */
 public final class HostedApplications {
@@ -68,10 +69,11 @@ public final class HostedApplications {
 
         List<ApplicationSource> sources = new ArrayList<>();
         this.configured = new ConfiguredApplications(loaded);
-        sources.add(configured);
+        // It starts first, so that a flag whose place a file has taken is never in force.
         loaded.applicationDirectory()
                 .ifPresent(directory ->
                         sources.add(new DirectoryApplications(directory, files, Worker.named("removed-files"))));
+        sources.add(configured);
         Optional<AddedApplications> added =
                 files.map(own -> new AddedApplications(own, Worker.named("added-applications")));
         added.ifPresent(sources::add);
@@ -83,11 +85,15 @@ public final class HostedApplications {
                 .ifPresent(docker -> sources.add(new ContainerApplications(docker, tunnel)));
 
         var offered = new OfferedApplications(
-                sources.stream().map(ApplicationSource::name).toList(),
+                Stream.concat(Stream.of(configured), sources.stream())
+                        .map(ApplicationSource::name)
+                        .distinct()
+                        .toList(),
                 local,
                 new HostLookups(InetAddress::getAllByName, Worker.named("host-lookups")),
                 advertised.map(InetAddress::getHostAddress).orElse(null),
                 tunnel);
+        offered.flags(configured::isFlag);
         this.announcer = new Announcer(sources, offered, audience, addresses, local, tunnels::isInUse);
         this.changes = new ApplicationChanges(added, state, announcer, audience::membership);
         var host = new DeployHost(offered, announcer, addresses, local);

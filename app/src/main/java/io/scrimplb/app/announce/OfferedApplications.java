@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Merges the sources into the announcement. If two have an application of the same name, the first one wins. Thread-safe. */
+/** Merges the sources into the announcement. If two have an application of the same name, the first one wins, except that
+ * an application file takes the place of a flag. Thread-safe. */
 final class OfferedApplications {
     private static final Logger log = LoggerFactory.getLogger(OfferedApplications.class);
 
@@ -44,6 +45,7 @@ final class OfferedApplications {
     private final Problems problems = new Problems();
     private Predicate<ApplicationConfig> leftToBackend = application -> false;
 
+    private Predicate<String> isFlag = application -> false;
     /** The name of the source of each application, also of those that are left out. */
     private Map<String, String> origins = Map.of();
 
@@ -113,6 +115,11 @@ final class OfferedApplications {
         return merge();
     }
 
+    /** @param names tells the applications that {@code --app} defines. A file has more keys, so that is where users go on */
+    synchronized void flags(Predicate<String> names) {
+        isFlag = names;
+    }
+
     /** @param listener runs when {@link #defined} has changed; must not block */
     synchronized void onDefinitions(Runnable listener) {
         definitionsChanged = listener;
@@ -158,6 +165,10 @@ final class OfferedApplications {
     private Map<String, List<ApplicationConfig>> read(List<Problem> found, List<Problem> warnings) {
         List<ApplicationConfig> all = new ArrayList<>();
         origins = new HashMap<>();
+        sources.getOrDefault(Subject.APPLICATION_FILE, ApplicationSource.Contents.EMPTY).applications().stream()
+                .map(ApplicationConfig::name)
+                .filter(isFlag)
+                .forEach(name -> origins.put(name, Subject.APPLICATION_FILE));
         sources.forEach((name, present) -> {
             for (String problem : present.problems()) {
                 List<String> outdated = present.outdated().getOrDefault(problem, List.of());
@@ -172,10 +183,17 @@ final class OfferedApplications {
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
                     all.add(application);
+                } else if (name.equals(AddedApplications.NAME)) {
+                    warnings.add(definedTwice(
+                            application.name(), first, name, "run 'scrimp remove " + application.name() + "'"));
+                } else if (first.equals(Subject.APPLICATION_FILE) && isFlag.test(application.name()) && isFirst(name)) {
+                    warnings.add(
+                            definedTwice(application.name(), first, "--app", "start the process without that flag"));
                 } else {
                     found.add(new Problem(
                             name,
-                            "application " + application.name() + " is skipped: " + first + " has one of that name"));
+                            "application " + application.name() + " is skipped: " + first
+                                    + " has one of that name; remove or rename one of the two"));
                 }
             }
         });
@@ -197,6 +215,17 @@ final class OfferedApplications {
         });
         definitions.values().removeIf(List::isEmpty);
         return definitions;
+    }
+
+    private boolean isFirst(String source) {
+        return sources.keySet().iterator().next().equals(source);
+    }
+
+    /** The other definition would come back, without any protection, if the one in force is deleted. */
+    private static Problem definedTwice(String application, String inForce, String other, String remedy) {
+        return new Problem(
+                "definitions",
+                application + " is served as " + inForce + " defines it, and not as " + other + " does; " + remedy);
     }
 
     private synchronized boolean merge() {

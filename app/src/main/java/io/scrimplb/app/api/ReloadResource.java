@@ -34,6 +34,8 @@ public final class ReloadResource {
             lines.add(result.applied() ? "reloaded" : "not reloaded, the present configuration stays:");
         } else {
             lines.add("only partly in force; these changes need a restart: " + String.join(", ", result.needRestart()));
+            lines.add(
+                    "a load balancer loses no request by 'scrimp lb --replace' with its flags, or as a service by 'systemctl reload scrimplb'");
         }
         if (result.applied() && !result.errors().isEmpty()) {
             lines.add("these errors keep applications from changing:");

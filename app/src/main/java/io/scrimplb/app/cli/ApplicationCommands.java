@@ -128,11 +128,14 @@ record ApplicationCommands(CommandContext context) {
             String name = QuotedText.line(named.getValue());
             String target = LocalApplicationResources.PATH + "/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
             List<JsonNode> removed = new ArrayList<>();
+            List<String> elsewhere = new ArrayList<>();
             String refused = name + " is not removed: ";
             for (AdminClient process : search(flags).all()) {
                 AdminClient.Reply reply =
                         change(process, new Change("DELETE", target, "", refused), yes.getAsBoolean());
-                if (!reply.ok() && reply.status() != NOT_FOUND) {
+                if (reply.status() == CONFLICT && !removed.isEmpty()) {
+                    elsewhere.add(reply.text());
+                } else if (!reply.ok() && reply.status() != NOT_FOUND) {
                     throw failure(process, reply, refused);
                 }
                 if (reply.ok()) {
@@ -147,6 +150,7 @@ record ApplicationCommands(CommandContext context) {
             }
             context.out().println("removed " + name);
             removed.forEach(answer -> printNotes(answer.path("takes-away")));
+            elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
             return ExitCode.OK;
         });
     }

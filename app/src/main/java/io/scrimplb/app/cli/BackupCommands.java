@@ -12,13 +12,17 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 
 /** {@code scrimp backup} and {@code scrimp restore}. They work on files, so they need no running process. */
@@ -34,13 +38,21 @@ record BackupCommands(CommandContext context) {
                 "Example:  sudo scrimp backup scrimp.zip",
                 "",
                 "The processes may run meanwhile. The file has the secret of the cluster and",
-                "the keys of automatic certificates, so only you can read it. Keep it safe.");
+                "the keys of your certificates, so only you can read it. Keep it safe.");
         ConfigFlags flags = new ConfigFlags(spec);
         Supplier<Optional<String>> file =
                 CommandSpecs.argument(spec, "FILE", true, "Where to save it. Replaces only an earlier backup");
         return CommandSpecs.runs(spec, () -> {
             Path archive = Path.of(file.get().orElseThrow());
-            List<Path> paths = paths(context.locate(flags));
+            LoadedConfig loaded = context.locate(flags);
+            List<Path> paths = paths(loaded);
+            // A link belongs to the program that renews the certificate, and a file in its place would break that.
+            Map<Boolean, List<Path>> certificates = loaded.config().loadBalancer().tls().certificates().stream()
+                    .flatMap(one -> Stream.of(one.chain(), one.key()))
+                    .distinct()
+                    .collect(Collectors.partitioningBy(
+                            one -> Files.isRegularFile(one, LinkOption.NOFOLLOW_LINKS) && Files.isReadable(one)));
+            paths.addAll(certificates.getOrDefault(true, List.of()));
             checkReplaceable(archive);
             try {
                 Backup backup = Backup.take(paths, StateDirectory.usual(), archive, ContainedFile::openFile);
@@ -51,6 +63,12 @@ record BackupCommands(CommandContext context) {
                                         + " is no ordinary file and is left out"));
                 context.out().println("Saved in " + archive + ":");
                 backup.places().forEach(place -> print(place.path(), place));
+                context.out()
+                        .println(
+                                "Not saved: the directories and data of your applications, and other files that settings name.");
+                certificates
+                        .getOrDefault(false, List.of())
+                        .forEach(path -> context.out().println("  " + QuotedText.printable(path.toString())));
                 return ExitCode.OK;
             } catch (IOException e) {
                 throw failure("nothing is saved", e);

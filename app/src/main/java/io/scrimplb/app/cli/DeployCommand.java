@@ -138,7 +138,12 @@ final class DeployCommand implements Callable<Integer> {
             if (!reply.ok()) {
                 throw new CommandFailure(ExitCode.FAILURE, process.refusal(reply));
             }
-            return new DeploySession(context, process, resource, reply.json()).follow(program);
+            int code = new DeploySession(context, process, resource, reply.json()).follow(program);
+            if (code == ExitCode.OK && body.has("to") && !body.has("canary")) {
+                context.hint(
+                        "This target replaces the one in the application's definition, also after a restart, until you edit that.");
+            }
+            return code;
         } catch (IOException e) {
             throw new CommandFailure(
                     ExitCode.FAILURE, process.address() + " does not answer (" + IoErrorText.text(e) + ")");

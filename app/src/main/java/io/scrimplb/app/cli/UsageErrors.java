@@ -14,6 +14,16 @@ import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Reports an invalid command line in two lines: the error, and how to get help. */
 final class UsageErrors implements IParameterExceptionHandler {
+    /** Where to find what people expect as a command or flag. Each line has such words, a colon, and the advice. */
+    private static final String ADVICE = """
+            maintenance: start and end it in 'scrimp console'
+            --cert --certificate --key --tls: name "certificates" in "load-balancer-config" of the configuration file
+            --strip-prefix --rewrite: write "filters: [{rewrite: {path: /}}]" into the application's file
+            --spa --fallback: write "fallback" into "files" in the application's file
+            --auth --basic-auth --password: write the filter "auth" into the application's file; 'scrimp hash-password' helps
+            --redirect: write the filter "respond" into the application's file
+            """;
+
     @Override
     public int handleParseException(ParameterException failure, String[] args) {
         CommandLine command = failure.getCommandLine();
@@ -71,8 +81,9 @@ final class UsageErrors implements IParameterExceptionHandler {
     }
 
     private static String hint(String word, Collection<String> known) {
-        return Suggestion.closest(word, known)
-                .map(found -> " (did you mean '" + found + "'?)")
+        return Suggestion.advice(word, ADVICE)
+                .map(advice -> "; " + advice)
+                .or(() -> Suggestion.closest(word, known).map(found -> " (did you mean '" + found + "'?)"))
                 .orElse("");
     }
 

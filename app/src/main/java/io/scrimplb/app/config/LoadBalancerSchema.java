@@ -211,10 +211,9 @@ final class LoadBalancerSchema {
             "Time limits.");
 
     static final Key<AccessLogConfig.Format> FORMAT = Key.of(
-                    "format",
-                    ScalarTypes.choice("format", AccessLogConfig.Format.class),
-                    "Format of a line. off writes no log.")
-            .defaultsTo("off");
+            "format",
+            ScalarTypes.choice("format", AccessLogConfig.Format.class),
+            "Format of a line. off writes no log. Default: json if target is set, else off.");
     private static final ScalarType<Optional<Path>> STDOUT_OR_FILE = new ScalarType<>(
             "stdout or file",
             text -> text.equals("stdout") ? Optional.empty() : Optional.of(ScalarTypes.FILE.parse(text)));
@@ -345,7 +344,12 @@ final class LoadBalancerSchema {
                         timeouts.need(DRAIN),
                         timeouts.need(TimeoutSchema.TENANT_MAXIMUM)),
                 new AccessLogConfig(
-                        accessLog.need(FORMAT),
+                        accessLog
+                                .find(FORMAT)
+                                .orElse(
+                                        accessLog.has(TARGET)
+                                                ? AccessLogConfig.Format.JSON
+                                                : AccessLogConfig.Format.OFF),
                         accessLog.need(TARGET),
                         accessLog.find(MAX_SIZE).orElse(0L),
                         accessLog.need(KEEP)),

@@ -6,7 +6,10 @@ import io.scrimplb.membership.Role;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * A valid configuration.
@@ -46,11 +49,24 @@ public record LoadedConfig(
 
     /** Where the file, the environment or a flag defines an application; empty if none does. */
     public Optional<ValueOrigin> originOf(String application) {
-        return values.stream()
-                .filter(value -> value.path().matches("backend-config\\.applications\\[[0-9]+]\\.name")
-                        && ApplicationVersion.nameIn(value.text()).equals(application))
+        return applicationNames()
+                .filter(value -> ApplicationVersion.nameIn(value.text()).equals(application))
                 .map(EffectiveValue::origin)
                 .findFirst();
+    }
+
+    /** The names of the applications that {@code --app} defines. */
+    public Set<String> applicationsOfFlags() {
+        return applicationNames()
+                .filter(value -> value.origin() instanceof ValueOrigin.Flag)
+                .map(value -> ApplicationVersion.nameIn(value.text()))
+                .collect(Collectors.toUnmodifiableSet());
+    }
+
+    private Stream<EffectiveValue> applicationNames() {
+        return values.stream()
+                .filter(value -> value.path().startsWith("backend-config.applications[")
+                        && value.path().matches("[^]]+]\\.name"));
     }
 
     /** The same with a change that also applies after each reload. */

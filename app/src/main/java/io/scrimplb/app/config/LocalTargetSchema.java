@@ -188,7 +188,7 @@ final class LocalTargetSchema {
                     values,
                     key,
                     QuotedText.quote(path.toString()) + " is not within backend-config.allowed-dirs; add its"
-                            + " directory there and restart the backend");
+                            + " directory there and restart Scrimp LB");
         }
     }
 

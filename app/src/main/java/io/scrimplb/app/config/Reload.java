@@ -64,7 +64,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             log.info(
                     "configuration reloaded{}",
                     keys.isEmpty() ? "" : "; these changes need a restart: " + String.join(", ", keys));
-            List<ConfigProblem> broken = started.applicationDirectory()
+            List<ConfigProblem> broken = fresh.applicationDirectory()
                     .map(directory -> directory.read().problems())
                     .orElse(List.of());
             return new Reload(true, lines(broken), keys);

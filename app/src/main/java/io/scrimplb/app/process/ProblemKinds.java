@@ -38,6 +38,7 @@ final class ProblemKinds {
                 "A file in apps.d on " + machine + (error ? " is broken" : " needs attention");
             case "docker" -> "A container on " + machine + " is not served";
             case "scrimp add", "the configuration file or --app" -> "An application on " + machine + " is not served";
+            case "definitions" -> "An application on " + machine + " is defined twice";
             case "configuration file" -> "The configuration file on " + machine + " is not in force";
             case "standard ports" -> machine + " does not serve the standard ports";
             case "restart" -> machine + " needs a restart";

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.api.LocalApplicationResources;
+import io.scrimplb.app.config.ApplicationFlag;
 import io.scrimplb.app.config.ConfigException;
 import io.scrimplb.app.config.ConfigLoader;
 import io.scrimplb.app.config.LoadRequest;
@@ -52,6 +53,7 @@ class ApplicationCommandsTest {
 
     private final Deque<AutoCloseable> running = new ArrayDeque<>();
     private final int port = RefusingAddress.portForLater();
+    private List<ApplicationFlag> flags = List.of();
     private Path file;
     private Path apps;
     private LoadBalancer balancer;
@@ -204,6 +206,61 @@ class ApplicationCommandsTest {
     }
 
     @Test
+    void aFileTakesThePlaceOfAFlagOrAnAddedApplicationAndTheStatusSaysHowToTidyUp() throws Exception {
+        balancer.close();
+        flags = List.of(ApplicationFlag.parse("blog=" + site + ",a.test/blog"));
+        startBalancer();
+        assertThat(scrimp("add", "wiki=" + site + ",a.test/wiki")).startsWith("0 ");
+
+        Files.writeString(apps.resolve("both.scrimp.yaml"), """
+                - {name: blog, port: %1$d, domains: a.test, paths: /blog}
+                - {name: wiki, port: %1$d, domains: a.test, paths: /wiki}""".formatted(wiki));
+
+        await().atMost(PATIENCE)
+                .until(() -> get("/blog").equals("wiki") && get("/wiki").equals("wiki"));
+        await().atMost(PATIENCE)
+                .untilAsserted(() -> assertThat(scrimp("status", "--json"))
+                        .contains("start the process without that flag", "run 'scrimp remove wiki'")
+                        .doesNotContain("is skipped"));
+        assertThat(scrimp("remove", "wiki"))
+                .startsWith("0 removed wiki\nnote: wiki is still served, as ")
+                .contains("both.scrimp.yaml");
+        assertThat(get("/wiki")).isEqualTo("wiki");
+    }
+
+    @Test
+    void aBackupHasTheCertificateFilesAndNamesThoseThatItLeavesOut() throws Exception {
+        Path chain = Files.writeString(directory.resolve("chain.pem"), "chain");
+        Path key = Files.createSymbolicLink(directory.resolve("key.pem"), chain);
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace(
+                                "allowed-listen-ports",
+                                "certificates: [{chain: %s, key: %s}], allowed-listen-ports".formatted(chain, key)));
+
+        assertThat(scrimp("backup", directory.resolve("scrimp.zip").toString()))
+                .startsWith("0 ")
+                .containsSubsequence("Saved in", chain + " (1 file)", "Not saved", key.toString());
+    }
+
+    @Test
+    void anAccessLogNeedsOnlyATarget() throws Exception {
+        balancer.close();
+        Path log = directory.resolve("access.log");
+        Files.writeString(
+                file,
+                Files.readString(file)
+                        .replace("allowed-listen-ports", "access-log: {target: " + log + "}, allowed-listen-ports"));
+        startBalancer();
+
+        assertThat(get("/page")).isEqualTo("site");
+
+        await().atMost(PATIENCE)
+                .until(() -> Files.exists(log) && Files.readString(log).contains("\"path\":\"/page\""));
+    }
+
+    @Test
     void aDeployPublishesNoMoreThanAddDoes() throws Exception {
         int admin = balancer.adminAddress().orElseThrow().getPort();
         AdminClient anyUser = AdminClient.named(new HostPort("127.0.0.1", admin), Optional.empty());
@@ -250,6 +307,8 @@ class ApplicationCommandsTest {
 
         balancer.close();
         Files.writeString(admin, "{name: admin, prot");
+        // Without its last valid content.
+        Files.deleteIfExists(directory.resolve("state/cluster/application-files.json"));
         startBalancer();
 
         assertThat(balancer.status().registry().applications())
@@ -262,7 +321,9 @@ class ApplicationCommandsTest {
     @Test
     void reloadAppliesApplicationsAndNamesWhatNeedsARestart() throws Exception {
         configure("    - {name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}\ncluster-name: other");
-        assertThat(scrimp("reload")).isEqualTo("0 only partly in force; these changes need a restart: cluster-name");
+        assertThat(scrimp("reload"))
+                .startsWith("0 only partly in force; these changes need a restart: cluster-name\n")
+                .contains("--replace");
         await().atMost(PATIENCE).until(() -> get("/wiki").equals("wiki"));
 
         configure("nonsense: 1");
@@ -381,9 +442,12 @@ class ApplicationCommandsTest {
                 .toList();
     }
 
-    private static LoadedConfig load(Path from, Role role) throws ConfigException {
+    private LoadedConfig load(Path from, Role role) throws ConfigException {
         return new ConfigLoader(Map.of(), List.of())
-                .load(new LoadRequest(Optional.of(from), Optional.of(role), Overrides.NONE));
+                .load(new LoadRequest(
+                        Optional.of(from),
+                        Optional.of(role),
+                        new Overrides(List.of(), flags, Optional.empty(), Optional.empty())));
     }
 
     private String scrimp(String... line) {

@@ -15,7 +15,7 @@ public final class Suggestion {
     /** What to do about keys that other proxies have, that belong elsewhere, or that were removed. Each line has keys, a colon, and the advice. */
     private static final String ADVICE = """
         redir redirect return: use "respond" in an entry of "filters"
-        handle_path strip-prefix strip_prefix stripPrefix: use "rewrite" in an entry of "filters"
+        handle_path strip-prefix strip_prefix stripPrefix: use "rewrite" in an entry of "filters"; its "path": "/" strips the prefix
         root file_server: use "files"
         try_files: use "fallback" in "files"
         browse autoindex: use "listing" in "files"
@@ -37,7 +37,12 @@ public final class Suggestion {
 
     /** Advice for an unknown key that is no misspelling. */
     static Optional<String> advice(String key) {
-        return ADVICE.lines()
+        return advice(key, ADVICE);
+    }
+
+    /** @param table each line has words, a colon, and the advice for them */
+    public static Optional<String> advice(String key, String table) {
+        return table.lines()
                 .map(line -> line.split(": ", 2))
                 .filter(parts -> List.of(parts[0].split(" ")).contains(key))
                 .map(parts -> parts[1])
