@@ -179,6 +179,22 @@ record SavedCredential(
         key.ifPresent(own -> json.put("key", own.reveal()));
         addresses.stream().map(Seed::hostPort).forEach(json.putArray("load-balancers")::add);
         local.ifPresent(own -> json.put("local", own.hostPort()));
-        directory.write(origin + ENDING, new JsonTrees().text(json));
+        String text = new JsonTrees().text(json);
+        try {
+            // Also without a change, because the file that was written last counts.
+            directory.write(origin + ENDING, text);
+        } catch (IOException e) {
+            if (!isIn(directory, text)) {
+                throw e;
+            }
+        }
+    }
+
+    private boolean isIn(StateDirectory directory, String text) {
+        try {
+            return directory.read(origin + ENDING).equals(Optional.of(text));
+        } catch (IOException e) {
+            return false;
+        }
     }
 }
