@@ -27,6 +27,11 @@ public record SettingsDocument(Mapping written, List<String> removedFilters, boo
         return SettingsLayers.merge(written, SettingsLayers.merge(kept, first));
     }
 
+    /** Whether it has filters, readable or not. */
+    public boolean hasFilters() {
+        return !complete || written.entries().containsKey(SettingsSchema.FILTERS.name());
+    }
+
     boolean isEmpty() {
         return complete && written.entries().isEmpty() && removedFilters.isEmpty();
     }

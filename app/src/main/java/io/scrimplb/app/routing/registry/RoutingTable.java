@@ -283,7 +283,7 @@ final class RoutingTable {
             String plain = UpstreamSpec.localName(name);
             if (shared.applications().containsKey(plain)
                     && shared.application(plain).owner().isEmpty()
-                    && !shared.applications().containsKey(name)
+                    && !hasOwnSettings(shared, name, plain)
                     && !applications.applications().containsKey(plain)) {
                 findings.add(new ProblemFinder.Finding(
                         Subject.application(name),
@@ -292,6 +292,13 @@ final class RoutingTable {
                                 + ApplicationNames.howToGive(name)));
             }
         }
+    }
+
+    /** A drain or a maintenance also makes a document, but does not take the place of filters. */
+    private static boolean hasOwnSettings(SharedConfig shared, String qualified, String plain) {
+        return shared.application(plain).settings().hasFilters()
+                ? shared.application(qualified).settings().hasFilters()
+                : shared.applications().containsKey(qualified);
     }
 
     private static ProxySpec withRevision(ProxySpec spec, long revision) {

@@ -237,6 +237,18 @@ class ApplicationOwnersTest {
     }
 
     @Test
+    void filtersThatMissATenantAreReportedUntilItHasItsOwn() {
+        String filters = "{'filters':[{'allow':['10.0.0.0/8']}]}";
+        cluster.limited("web", OWNER, http("blog", HOST));
+
+        cluster.decide("applications", Map.of("blog", filters, "blog@" + HOST, "{'balance':'random'}"));
+        assertThat(cluster.problems()).singleElement().asString().contains("without the settings of applications/blog");
+
+        cluster.decide("applications", Map.of("blog", filters, "blog@" + HOST, filters));
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
     void aTenantBesideTheOperatorsApplicationLearnsWhoseTheNameIs() {
         cluster.backend("web", http("blog", HOST)).limited("guest", OWNER, http("blog", HOST));
 

@@ -269,7 +269,14 @@ public final class TestCluster {
 
     /** Replaces the shared configuration by one document. Single quotes stand for double ones. */
     public void decide(String kind, String name, String text) {
-        SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, Map.of(name, text.replace('\'', '"'))));
+        decide(kind, Map.of(name, text));
+    }
+
+    /** The same for several documents, by name. */
+    public void decide(String kind, Map<String, String> texts) {
+        Map<String, String> documents = new HashMap<>(texts);
+        documents.replaceAll((name, text) -> text.replace('\'', '"'));
+        SharedConfigReader.Result read = SharedConfigReader.read(Map.of(kind, documents));
         assertThat(read.problems()).isEmpty();
         registry.policy(policy(read.config(), Map.of()));
     }
