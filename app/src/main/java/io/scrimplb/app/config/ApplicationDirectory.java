@@ -112,7 +112,11 @@ public final class ApplicationDirectory {
             List<Path> named,
             List<Located> applications,
             List<ConfigProblem> problems,
-            List<String> warnings) {}
+            List<String> warnings) {
+        FileReading withoutText() {
+            return new FileReading(file, "", named, applications, problems, warnings);
+        }
+    }
 
     /** An application, and where its name was written. */
     record Located(ApplicationConfig application, ValueOrigin origin, String path) {

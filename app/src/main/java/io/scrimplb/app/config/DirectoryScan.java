@@ -42,6 +42,9 @@ final class DirectoryScan {
      */
     static final Duration MISSING_GRACE = Duration.ofSeconds(5);
 
+    /** Limit for the last valid texts of all broken files. The directory's own limit counts only what is in the files now. */
+    static final int MAX_OUTDATED_CHARS = ApplicationDirectory.MAX_BYTES;
+
     private final ApplicationDirectory directory;
     private final Clock clock;
     private Map<String, KnownFile> known = new TreeMap<>();
@@ -89,6 +92,7 @@ final class DirectoryScan {
         listing.files()
                 .forEach((name, file) -> next.put(name, scanFile(file, Optional.ofNullable(known.get(name)), now)));
         known = next;
+        forgetTextsBeyondLimit();
         first = false;
         beforeRestart = Map.of();
         // Kept if the directory cannot be listed: it may be a network share that leaves an empty directory behind.
@@ -96,6 +100,21 @@ final class DirectoryScan {
         return combined(
                 listing.complete() || !hasApplications() ? listing.problems() : withHint(listing.problems()),
                 listing.warnings());
+    }
+
+    /** Their applications stay, but not over a restart. */
+    private void forgetTextsBeyondLimit() {
+        long chars = 0;
+        for (Map.Entry<String, KnownFile> entry : known.entrySet()) {
+            KnownFile file = entry.getValue();
+            if (!file.latest().problems().isEmpty()) {
+                chars += file.inForce().text().length();
+                if (chars > MAX_OUTDATED_CHARS) {
+                    entry.setValue(new KnownFile(
+                            file.stamps(), file.latest(), file.inForce().withoutText(), file.invalidSince()));
+                }
+            }
+        }
     }
 
     private Reading combined(List<ConfigProblem> listingProblems, List<String> warnings) {
@@ -140,7 +159,8 @@ final class DirectoryScan {
         Map<String, String> texts = new TreeMap<>();
         known.values().stream()
                 .map(KnownFile::inForce)
-                .filter(reading -> !reading.applications().isEmpty())
+                .filter(reading ->
+                        !reading.applications().isEmpty() && !reading.text().isEmpty())
                 .forEach(reading -> texts.put(reading.file().toString(), reading.text()));
         return texts;
     }

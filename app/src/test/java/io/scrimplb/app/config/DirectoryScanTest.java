@@ -38,6 +38,21 @@ class DirectoryScanTest {
     }
 
     @Test
+    void keepsOnlySoMuchTextOfBrokenFiles() throws Exception {
+        String padding = " ".repeat(ApplicationDirectory.MAX_FILE_BYTES - 100);
+        int fitting = DirectoryScan.MAX_OUTDATED_CHARS / ApplicationDirectory.MAX_FILE_BYTES;
+        for (int i = 0; i < fitting + 2; i++) {
+            Path file = directory.resolve(i + ".scrimp.json");
+            Files.writeString(file, "{\"name\": \"a" + i + "\", \"port\": 1}" + padding);
+            scan.scan();
+            Files.writeString(file, BAD);
+        }
+
+        assertThat(scan.scan().applications()).hasSize(fitting + 2);
+        assertThat(scan.validTexts()).hasSize(fitting);
+    }
+
+    @Test
     void reportsErrorsOfTheFirstScanAtOnce() throws Exception {
         write(BAD);
 
