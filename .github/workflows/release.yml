@@ -25,8 +25,9 @@ jobs:
     needs: version
     uses: ./.github/workflows/tests.yml
 
+  # After the tests, so that nothing that they download can replace an uploaded file.
   build:
-    needs: version
+    needs: tests
     strategy:
       matrix:
         include:
@@ -66,7 +67,7 @@ jobs:
           if-no-files-found: error
 
   publish:
-    needs: [tests, build]
+    needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
@@ -74,6 +75,7 @@ jobs:
     steps:
       - uses: actions/download-artifact@v5
         with:
+          pattern: "{ubuntu-24.04,ubuntu-24.04-arm}"
           merge-multiple: true
       - run: |
           sha256sum scrimp* >SHA256SUMS
