@@ -27,7 +27,6 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /** This version understands what released ones have sent and saved. The tests of the generated pages hold the other promises. */
 class CompatibilityTest {

@@ -11,7 +11,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /** What the resources that only read have in common: parameters with their limits, and compressed answers. */
 final class Readings {

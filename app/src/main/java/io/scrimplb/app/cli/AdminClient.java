@@ -31,7 +31,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import jdk.net.ExtendedSocketOptions;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
  * Asks the admin API of one process, at its Unix socket or at a TCP address. Speaks HTTP/1.0 itself: {@link BoundedHttpClient} knows no

@@ -15,7 +15,6 @@ import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
  * Describes the configuration as a JSON Schema (draft 7, which editors know best), for completion and to mark unknown keys. It accepts

@@ -20,7 +20,6 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /** The OpenAPI description of all roles: as a page, and as the facts that a client relies on. */
 final class ApiReference {

@@ -26,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.shredzone.acme4j.toolbox.JSON;
 import org.yaml.snakeyaml.Yaml;
 
 /** Checks what the documentation says against the files and the program. */

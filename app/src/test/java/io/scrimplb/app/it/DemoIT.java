@@ -44,11 +44,9 @@ class DemoIT {
                 HttpClientConnection.get(port, "127.0.0.1:" + port, "/crash").body();
         String other = crashed.contains("backend-1") ? "backend-2" : "backend-1";
         demo.awaitStdout(said -> said.contains("has crashed"), "the crash");
-        Waiting.until(
-                "only the other one answers",
-                () -> demo.stdout().stream()
-                        .dropWhile(said -> !said.contains("has crashed"))
-                        .anyMatch(said -> said.contains("Answers come from " + other + ".")));
+        assertThat(answers(port)).doesNotContain("?");
+        // On a busy machine, it may have said so before the crash already.
+        demo.awaitStdout(said -> said.contains("Answers come from " + other + "."), "that only the other one answers");
         assertThat(demo.stdout())
                 .filteredOn(said -> said.contains("failed:"))
                 .allMatch(said -> said.endsWith("failed: 0."));

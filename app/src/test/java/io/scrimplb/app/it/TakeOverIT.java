@@ -20,7 +20,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
  * This version starts on the state directories that earlier ones have left; {@code compatibility/record} says what is in them. The

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.balance.RequestView;
+import io.scrimplb.proxy.http.Cookies;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HeaderLines;
@@ -17,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * @param trusted proxies whose {@code X-Forwarded-For} is believed; none if the peer is not one of them
  */
 record BalancedRequest(RequestHead head, InetAddress peer, TrustedNetworks trusted) implements RequestView {
-    private static final String COOKIE = "cookie";
 
     @Override
     public InetAddress client() {
@@ -26,19 +26,16 @@ record BalancedRequest(RequestHead head, InetAddress peer, TrustedNetworks trust
 
     @Override
     public @Nullable String header(String name) {
-        int line = find(name.toLowerCase(Locale.ROOT), 0);
+        int line = find(name.toLowerCase(Locale.ROOT));
         return line < 0 ? null : head.value(line);
     }
 
-    /** HTTP/2 clients may send each cookie in a line of its own (RFC 9113, 8.2.3). */
     @Override
     public @Nullable String cookie(String name) {
-        for (int line = find(COOKIE, 0); line >= 0; line = find(COOKIE, line + 1)) {
-            for (String pair : head.value(line).split(";")) {
-                int equals = pair.indexOf('=');
-                if (equals > 0 && pair.substring(0, equals).strip().equals(name)) {
-                    return pair.substring(equals + 1).strip();
-                }
+        for (Cookies cookies = Cookies.of(head); cookies.next(); ) {
+            String rest = cookies.startsWith(name) ? cookies.after(name).strip() : "";
+            if (rest.startsWith("=")) {
+                return rest.substring(1).strip();
             }
         }
         return null;
@@ -49,10 +46,10 @@ record BalancedRequest(RequestHead head, InetAddress peer, TrustedNetworks trust
         return head.text(head.pathStart, head.pathEnd);
     }
 
-    /** The next line with this name, which is in lower case; -1 if there is none. */
-    private int find(String lowerName, int from) {
+    /** The first line with this name, which is in lower case; -1 if there is none. */
+    private int find(String lowerName) {
         HeaderLines lines = head.lines;
-        for (int i = from; i < lines.count; i++) {
+        for (int i = 0; i < lines.count; i++) {
             if (lines.nameEnd[i] - lines.nameStart[i] == lowerName.length()
                     && HeaderField.is(head.bytes, lines.nameStart[i], lowerName)) {
                 return i;

@@ -47,7 +47,8 @@ public final class HttpsRedirectFilter implements RequestFilter {
         StringBuilder location = new StringBuilder("https://").append(head.text(head.hostStart, head.hostEnd));
         // A client that names no port has connected to port 80. If that leads to 8080, as into a container, 443 leads
         // to 8443.
-        boolean mapped = unprivileged && head.bytes[head.hostEnd] != ':';
+        boolean mapped =
+                unprivileged && head.text(head.hostEnd, head.authorityEnd).indexOf(':') < 0;
         if (port != HTTPS_PORT && !mapped) {
             location.append(':').append(port);
         }

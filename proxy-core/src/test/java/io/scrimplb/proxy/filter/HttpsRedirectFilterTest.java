@@ -13,6 +13,7 @@ final class HttpsRedirectFilterTest {
     @CsvSource({
         "8080, 8443, a.test, https://a.test/x",
         "8080, 8443, a.test:8080, https://a.test:8443/x",
+        "8080, 8443, a.test.:8080, https://a.test:8443/x",
         "8080, 8443, [::1], https://[::1]/x",
         "8080, 8443, [::1]:8080, https://[::1]:8443/x",
         "80, 8443, a.test, https://a.test:8443/x",

@@ -80,12 +80,22 @@ final class DemoApplication implements AutoCloseable {
 
     private void answer(HttpExchange exchange) throws IOException {
         boolean crashes = exchange.getRequestURI().getPath().equals(CRASH_PATH);
+        exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
+        send(
+                exchange,
+                crashes
+                        ? "The application on " + name + " crashes now, and is back in " + DOWNTIME.toSeconds()
+                                + " s.\n"
+                        : "Hello from " + name + "! Answer " + answered.incrementAndGet() + ", request "
+                                + exchange.getRequestHeaders().getFirst("X-Request-Id") + "\n");
+        if (crashes) {
+            supervisor.execute(this::crash);
+        }
+    }
+
+    /** Under the lock, so that a crash cuts no response in two. No load balancer could repeat such a request. */
+    private synchronized void send(HttpExchange exchange, String text) throws IOException {
         try (exchange) {
-            exchange.getRequestBody().transferTo(OutputStream.nullOutputStream());
-            String text = crashes
-                    ? "The application on " + name + " crashes now, and is back in " + DOWNTIME.toSeconds() + " s.\n"
-                    : "Hello from " + name + "! Answer " + answered.incrementAndGet() + ", request "
-                            + exchange.getRequestHeaders().getFirst("X-Request-Id") + "\n";
             byte[] body = text.getBytes(StandardCharsets.UTF_8);
             exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
             exchange.getResponseHeaders().set(DemoTraffic.NAME_HEADER, name);
@@ -94,9 +104,6 @@ final class DemoApplication implements AutoCloseable {
             if (!head) {
                 exchange.getResponseBody().write(body);
             }
-        }
-        if (crashes) {
-            supervisor.execute(this::crash);
         }
     }
 

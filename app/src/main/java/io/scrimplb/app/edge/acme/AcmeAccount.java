@@ -18,7 +18,6 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.Comparator;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
  * The account at the authority, one for the whole cluster. {@link #toString} does not show the key.

@@ -5,6 +5,7 @@ import io.scrimplb.app.config.LoginConfig;
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.ParsedRequest;
 import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.http.Cookies;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.NormalisedPath;
@@ -113,26 +114,19 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     static @Nullable String without(List<String> lines, List<String> names) {
         StringBuilder kept = new StringBuilder();
         boolean removed = false;
-        for (String line : lines) {
-            for (int start = 0, end; start < line.length(); start = end + 1) {
-                end = line.indexOf(';', start);
-                end = end < 0 ? line.length() : end;
-                while (start < end && line.charAt(start) <= ' ') {
-                    start++;
-                }
-                if (beginsWithOne(line, start, names)) {
-                    removed = true;
-                } else if (start < end) {
-                    kept.append(kept.isEmpty() ? "" : "; ").append(line, start, end);
-                }
+        for (Cookies cookies = new Cookies(lines); cookies.next(); ) {
+            if (beginsWithOne(cookies, names)) {
+                removed = true;
+            } else {
+                cookies.appendTo(kept.append(kept.isEmpty() ? "" : "; "));
             }
         }
         return removed ? kept.toString().strip() : null;
     }
 
-    private static boolean beginsWithOne(String line, int start, List<String> names) {
+    private static boolean beginsWithOne(Cookies cookies, List<String> names) {
         for (String name : names) {
-            if (line.startsWith(name, start)) {
+            if (cookies.startsWith(name)) {
                 return true;
             }
         }

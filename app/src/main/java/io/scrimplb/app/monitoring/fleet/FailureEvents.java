@@ -2,8 +2,8 @@ package io.scrimplb.app.monitoring.fleet;
 
 import io.scrimplb.app.monitoring.accesslog.RequestSampler;
 import io.scrimplb.app.monitoring.accesslog.SampledRequest;
+import io.scrimplb.app.monitoring.fleet.HighErrorRate.Rates;
 import io.scrimplb.app.process.Subject;
-import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
@@ -61,27 +61,26 @@ public final class FailureEvents {
         // What is gone has an event of its own.
         conditions.keySet().retainAll(figures.keySet());
         figures.forEach((name, of) -> {
-            // An operator wants the errors of a maintenance.
-            double errors = of.errorsPerSecond() == 0
-                    ? 0
-                    : of.errorsPerSecond() - sample.errors(name).getOrDefault(ErrorCause.MAINTENANCE, 0.0);
+            Rates rates = Rates.of(of).unwanted(of.errorsPerSecond() == 0 ? Map.of() : sample.errors(name));
             Condition condition = conditions.get(name);
             if (condition == null) {
-                if (errors < HighErrorRate.FEWEST) {
+                if (rates.errors() < HighErrorRate.FEWEST) {
                     return;
                 }
                 condition = new Condition();
                 conditions.put(name, condition);
             }
-            double share = of.requestsPerSecond() > 0 ? Math.min(1, errors / of.requestsPerSecond()) : 0;
             double limit = condition.failing() ? CALM : 1;
-            boolean bad = errors >= limit * HighErrorRate.FEWEST && share >= limit * HighErrorRate.FAILING;
+            boolean bad =
+                    rates.errors() >= limit * HighErrorRate.FEWEST && rates.share() >= limit * HighErrorRate.FAILING;
             condition.samples = bad == condition.failing() ? 0 : condition.samples + 1;
             if (!condition.failing() && condition.samples == SAMPLES_TO_BEGIN) {
                 condition.samples = 0;
                 condition.failingSince = now;
                 events.add(ClusterEvent.error(
-                        FAILING, Subject.application(name).toString(), text(share) + reason(name, sample, now)));
+                        FAILING,
+                        Subject.application(name).toString(),
+                        text(rates.share()) + reason(name, sample, now)));
             } else if (condition.failing() && condition.samples == SAMPLES_TO_END) {
                 Duration took = Duration.between(condition.failingSince, now);
                 events.add(ClusterEvent.info(

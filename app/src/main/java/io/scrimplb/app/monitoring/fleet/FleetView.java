@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
  * The state of the whole cluster, merged from the answers of all load balancers. An answer takes less than a second. It says who did not

@@ -54,6 +54,11 @@ public final class HighErrorRate {
             return new Rates(figures.requestsPerSecond(), figures.errorsPerSecond());
         }
 
+        /** Without the errors of a maintenance, which an operator wants. */
+        Rates unwanted(Map<ErrorCause, Double> causes) {
+            return new Rates(requests, errors - causes.getOrDefault(ErrorCause.MAINTENANCE, 0.0));
+        }
+
         double share() {
             return requests > 0 ? Math.min(1, errors / requests) : 0;
         }
@@ -134,8 +139,7 @@ public final class HighErrorRate {
             Rates all,
             Map<ErrorCause, Double> causes,
             Function<EndpointStatus, Rates> rates) {
-        // An operator wants the errors of a maintenance.
-        Rates unwanted = new Rates(all.requests(), all.errors() - causes.getOrDefault(ErrorCause.MAINTENANCE, 0.0));
+        Rates unwanted = all.unwanted(causes);
         Optional<EndpointStatus> blamed = blamed(application.endpoints(), rates);
         boolean sick = blamed.filter(one -> rates.apply(one).share() > SICK).isPresent();
         // The errors of one that was just taken out of service are still in the figures.

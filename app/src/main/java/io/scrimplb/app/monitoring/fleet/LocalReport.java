@@ -35,7 +35,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.shredzone.acme4j.toolbox.JSON;
 
 /**
  * What this load balancer knows, as lists of JSON objects that can be merged with those of others. Computed when somebody asks.

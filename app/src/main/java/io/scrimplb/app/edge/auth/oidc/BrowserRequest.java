@@ -2,6 +2,7 @@ package io.scrimplb.app.edge.auth.oidc;
 
 import io.scrimplb.proxy.filter.FilteredRequest;
 import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.http.Cookies;
 import io.scrimplb.proxy.http.RequestHead;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -117,18 +118,11 @@ public final class BrowserRequest {
 
     /** Finds the cookies that begin with a text, and returns the rest of each. By HTTPS, only those with the prefix count. */
     public List<String> cookies(String beginning, int limit) {
-        String prefix = secure ? HOST_ONLY : "";
+        String wanted = (secure ? HOST_ONLY : "") + beginning;
         List<String> found = new ArrayList<>(1);
-        for (String line : head.values("cookie")) {
-            for (int start = 0, end; start < line.length() && found.size() < limit; start = end + 1) {
-                end = line.indexOf(';', start);
-                end = end < 0 ? line.length() : end;
-                while (start < end && line.charAt(start) == ' ') {
-                    start++;
-                }
-                if (line.startsWith(prefix, start) && line.startsWith(beginning, start + prefix.length())) {
-                    found.add(line.substring(start + prefix.length() + beginning.length(), end));
-                }
+        for (Cookies cookies = Cookies.of(head); found.size() < limit && cookies.next(); ) {
+            if (cookies.startsWith(wanted)) {
+                found.add(cookies.after(wanted));
             }
         }
         return found;

@@ -1,0 +1,58 @@
+package io.scrimplb.proxy.http;
+
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * Steps through the cookies of a request, and copies only those that the caller asks for. HTTP/2 clients may send each cookie in a line
+ * of its own (RFC 9113, 8.2.3). Not thread-safe.
+ */
+public final class Cookies {
+    private final Iterator<String> lines;
+    private String line = "";
+    private int start;
+    private int end;
+
+    /** @param lines values of the header {@code Cookie} */
+    public Cookies(List<String> lines) {
+        this.lines = lines.iterator();
+    }
+
+    public static Cookies of(RequestHead head) {
+        return new Cookies(head.values("cookie"));
+    }
+
+    /** Moves to the next cookie that is not blank. Returns false if there is none. */
+    public boolean next() {
+        for (start = end; ; start++) {
+            while (start == line.length()) {
+                if (!lines.hasNext()) {
+                    end = start;
+                    return false;
+                }
+                line = lines.next();
+                start = 0;
+            }
+            if (line.charAt(start) > ' ' && line.charAt(start) != ';') {
+                int semicolon = line.indexOf(';', start);
+                end = semicolon < 0 ? line.length() : semicolon;
+                return true;
+            }
+        }
+    }
+
+    /** Whether the present {@code name=value} begins with a text. */
+    public boolean startsWith(String text) {
+        return text.length() <= end - start && line.startsWith(text, start);
+    }
+
+    /** The present {@code name=value} without a text that it {@linkplain #startsWith begins with}. */
+    public String after(String text) {
+        return line.substring(start + text.length(), end);
+    }
+
+    /** Appends the present {@code name=value}. */
+    public void appendTo(StringBuilder text) {
+        text.append(line, start, end);
+    }
+}
