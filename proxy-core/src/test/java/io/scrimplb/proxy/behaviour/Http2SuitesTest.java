@@ -2,24 +2,24 @@ package io.scrimplb.proxy.behaviour;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.H2Client;
-import java.util.stream.Stream;
+import io.scrimplb.testing.Slow;
 import org.junit.jupiter.api.Nested;
-import org.junit.jupiter.params.provider.Arguments;
 
 /** Runs the behaviour tests with HTTP/2 clients. Leaves out tests that have no meaning in HTTP/2 or an own version elsewhere. */
 class Http2SuitesTest {
     @Nested
+    @Slow
     class Bodies extends BodyTest {
         {
             proxy.overHttp2();
         }
 
-        static Stream<Arguments> sizes() {
-            return Stream.of(Transport.EPOLL, Transport.IO_URING)
-                    .flatMap(transport -> Stream.of(0, 64 << 10, 3 << 20)
-                            .flatMap(size -> Stream.of(
-                                    Arguments.of(transport, size, false), Arguments.of(transport, size, true))));
-        }
+        /** VersionPairsTest has these two. */
+        @Override
+        void anUploadArrivesWhole(Transport transport, int size, boolean chunked) {}
+
+        @Override
+        void aDownloadArrivesWhole(Transport transport, int size, boolean chunked) {}
 
         /** It counts the bytes of HTTP/1.1, and a reset stream drops what has not been sent yet. */
         @Override
@@ -63,6 +63,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class ClientAffinity extends ClientAffinityTest {
         {
             proxy.overHttp2();
@@ -95,6 +96,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class Retries extends RetryTest {
         {
             proxy.overHttp2();
@@ -126,6 +128,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class Timeouts extends TimeoutTest {
         {
             proxy.overHttp2();
@@ -143,6 +146,7 @@ class Http2SuitesTest {
     }
 
     @Nested
+    @Slow
     class BackPressure extends BackPressureTest {
         {
             proxy.overHttp2();
@@ -152,12 +156,17 @@ class Http2SuitesTest {
         @Override
         void pipelinedRequestsBehindASlowOneAreNotReadWithoutBound(Transport transport) {}
 
+        /** VersionPairsTest has it. */
+        @Override
+        void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) {}
+
         /** See Http2FlowTest for windows. */
         @Override
         void aClientThatStopsReadingStopsTheEndpoint(Transport transport, boolean chunked) {}
     }
 
     @Nested
+    @Slow
     class WebSockets extends WebSocketTest {
         {
             proxy.overHttp2();

@@ -10,6 +10,7 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -77,6 +78,30 @@ final class FilterChainTest {
                 .isInstanceOf(IllegalArgumentException.class)
                 .hasMessageContaining("more than 100 headers");
         assertThat(FilterChain.fault(removing(0, most + 1))).contains("more than 100 headers");
+    }
+
+    @Test
+    void aRewriteCannotPutALineBreakOrABlankIntoTheHost() {
+        for (String host : List.of("a.test\r\nX-Admin: 1", "a b")) {
+            assertThat(FilterChain.fault(new RewriteSpec(List.of(), false, "", host)))
+                    .contains("host");
+        }
+    }
+
+    @Test
+    void aFilterCannotInventTheAddressOfTheClient() {
+        assertThat(FilterChain.fault(setting("X-Real-IP", "10.0.0.1"))).contains("names the client");
+        assertThat(FilterChain.fault(setting("X-Real-IP", ValueTemplate.CLIENT)))
+                .isNull();
+    }
+
+    @Test
+    void theHeadersThatAFilterWritesAreLimited() {
+        assertThat(FilterChain.fault(setting("X", "a".repeat(4096)))).contains("longer than 4 KiB");
+    }
+
+    private static FilterSpec setting(String name, String value) {
+        return new HeadersSpec(new HeaderEditSpec(Map.of(name, value), Map.of(), List.of()), HeaderEditSpec.NONE);
     }
 
     @Test

@@ -67,6 +67,28 @@ class ApplicationOwnersTest {
         cluster.pass(Duration.ofDays(1));
     }
 
+    @Test
+    void aTenantWithAShareGetsNoOtherDomainWhileTheOperatorsBackendIsAway() {
+        cluster.decide("applications", "blog", "{'owner':'" + HOST + "'}");
+        cluster.backend("web", http("blog", HOST, "bank.test")).limited("guest", OWNER, http("blog", HOST));
+
+        cluster.die("web");
+
+        assertThat(cluster.membersAt("bank.test")).doesNotContain("guest");
+    }
+
+    @Test
+    void aNameThatIsGivenToAPortDoesNotGoToATenantAtAnotherPort() {
+        cluster.decide("applications", "db", "{'owner':':8500'}");
+
+        cluster.limited("evil", withPort(8501), TestCluster.tcp("db", 8501))
+                .limited("owner", withPort(8500), TestCluster.tcp("db", 8500));
+
+        assertThat(cluster.registry.spec().upstreams())
+                .extracting(UpstreamSpec::name)
+                .containsExactlyInAnyOrder("db", "db@:8501");
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"secret", "invited", "tenant"})
     void anIntruderThatCameFirstGetsNeitherTheNameNorTheSettings(String kind) {
