@@ -41,7 +41,7 @@ public final class Demo implements RunningRole {
     private static final int LAST_PORT = 8099;
     private static final int ADMIN_PORT = 9494;
     private static final List<String> BACKENDS = List.of("backend-1", "backend-2");
-    private static final Duration START_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
     private static final long POLL_NANOS = 10_000_000;
 
     private final List<AutoCloseable> parts = new ArrayList<>();
