@@ -78,6 +78,7 @@ check_archive_upgrade() {
   boot bare
   await "an answer after a reboot" prints Hello blog
 
+  has "the package beside the archive" "has the archive" "$(in_shell 'sudo dpkg --unpack scrimplb_*.deb' || true)"
   quietly in_shell 'sudo scrimp-*/install --remove'
   same "processes after the removal" "" "$(on bare pgrep -a java || true)"
   same "files after the removal" "" "$(on bare find /usr/local /var/cache -iname '*scrimp*')"

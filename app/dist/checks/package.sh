@@ -287,6 +287,8 @@ check_removal() {
   quietly on server apt-get remove -y scrimplb
   same "processes after the removal" "" "$(on server pgrep -a java || true)"
   [[ -f $(config scrimp.json) ]] || fail "the removal took the configuration"
+  cp "$top/app/dist/archive/install" "$work/server/root/home/admin/"
+  has "the archive before the purge" "apt-get purge" "$(on server /home/admin/install 2>&1 || true)"
   quietly on server apt-get purge -y scrimplb
   same "files after the purge" \
     "/etc/scrimplb /etc/scrimplb/apps.d /etc/scrimplb/apps.d/hello.scrimp.json /etc/scrimplb/environment" "$(leftovers)"

@@ -6,6 +6,7 @@ import io.scrimplb.app.certificates.CertificateRegistry;
 import io.scrimplb.app.certificates.CertificateSource;
 import io.scrimplb.app.certificates.CertificateStatus;
 import io.scrimplb.membership.Claims;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -107,6 +108,6 @@ final class CertificatePublisher {
         return record.reason().isEmpty()
                 ? Optional.empty()
                 : Optional.of("could not be ordered: " + record.reason() + "; tried again at "
-                        + state.ledger().nextAttempt(host, state.now()));
+                        + state.ledger().nextAttempt(host, state.now()).truncatedTo(ChronoUnit.SECONDS));
     }
 }
