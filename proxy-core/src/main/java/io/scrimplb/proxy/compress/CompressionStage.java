@@ -38,8 +38,12 @@ public final class CompressionStage implements ResponseStage {
         this.tenant = tenant;
         boolean unchanged = !value(request, "range").isEmpty() || hasNoTransform(value(request, "cache-control"));
         accepted = unchanged ? List.of() : ContentCoding.accepted(value(request, "accept-encoding"));
-        cachedTags = restoreTags(request, "If-None-Match", edits);
-        restoreTags(request, "If-Match", edits);
+        List<ContentCoding> all = List.of(ContentCoding.values());
+        // A 304 must not confirm a copy in a coding that this request cannot use. Chromium would take a range from its
+        // compressed copy.
+        boolean reads = request.methodIs("GET") || request.methodIs("HEAD");
+        cachedTags = restoreTags(request, "If-None-Match", reads ? accepted : all, edits);
+        restoreTags(request, "If-Match", all, edits);
     }
 
     /** Keeps the response uncompressed. */
@@ -48,9 +52,10 @@ public final class CompressionStage implements ResponseStage {
     }
 
     /** Returns the client's value if it was changed, else an empty text. */
-    private static String restoreTags(RequestHead request, String name, HeaderEdits edits) {
+    private static String restoreTags(
+            RequestHead request, String name, List<ContentCoding> codings, HeaderEdits edits) {
         String sent = value(request, name.toLowerCase(Locale.ROOT));
-        String original = sent.isEmpty() ? sent : EntityTags.original(sent);
+        String original = sent.isEmpty() ? sent : EntityTags.original(sent, codings);
         if (original.equals(sent)) {
             return "";
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.compress;
 
+import java.util.List;
 import java.util.regex.Pattern;
 
 /**
@@ -9,7 +10,7 @@ import java.util.regex.Pattern;
  */
 final class EntityTags {
 
-    private static final Pattern COMPRESSED = Pattern.compile("W/\"([^\"]*)-(?:zstd|gzip)\"");
+    private static final Pattern COMPRESSED = Pattern.compile("W/\"([^\"]*)-(zstd|gzip)\"");
 
     private EntityTags() {}
 
@@ -21,8 +22,11 @@ final class EntityTags {
         return "W/" + tag.substring(0, tag.length() - 1) + "-" + coding.token() + "\"";
     }
 
-    /** The value of {@code If-None-Match} or {@code If-Match} with the tags that the application knows. */
-    static String original(String tags) {
-        return COMPRESSED.matcher(tags).replaceAll("\"$1\"");
+    /** The value of {@code If-None-Match} or {@code If-Match} with the application's tags for those of these codings. */
+    static String original(String tags, List<ContentCoding> codings) {
+        return COMPRESSED
+                .matcher(tags)
+                .replaceAll(tag ->
+                        codings.stream().anyMatch(coding -> coding.token().equals(tag.group(2))) ? "\"$1\"" : "$0");
     }
 }

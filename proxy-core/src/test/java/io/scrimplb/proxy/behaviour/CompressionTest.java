@@ -122,6 +122,26 @@ class CompressionTest {
     }
 
     @Test
+    void aCompressedCopyIsNotConfirmedToARequestThatCannotUseIt() throws Exception {
+        RawClient client = compressing(exchange -> {
+            if (exchange.head().all("If-None-Match").contains("\"1\"")) {
+                exchange.raw("HTTP/1.1 304 Not Modified\r\nETag: \"1\"\r\n\r\n");
+            } else {
+                exchange.send(200, TEXT, HTML, "ETag: \"1\"");
+            }
+        });
+        String cached =
+                "If-None-Match: " + client.get("a.test", "/", GZIP).head().value("ETag");
+
+        assertThat(client.get("a.test", "/", cached, GZIP).status()).isEqualTo(304);
+        assertThat(client.get("a.test", "/", cached, "Accept-Encoding: identity")
+                        .text())
+                .isEqualTo(TEXT);
+        assertThat(client.get("a.test", "/", cached, GZIP, "Range: bytes=10-20").text())
+                .isEqualTo(TEXT);
+    }
+
+    @Test
     void headGetsTheHeadersOfGet() throws Exception {
         RawClient client = compressing(exchange -> exchange.raw("HTTP/1.1 200 OK\r\n" + HTML + "\r\nContent-Length: "
                 + TEXT.length() + "\r\n\r\n" + (exchange.method().equals("HEAD") ? "" : TEXT)));
