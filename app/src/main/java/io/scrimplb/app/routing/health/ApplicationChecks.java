@@ -4,8 +4,10 @@ import io.scrimplb.app.routing.registry.OwnApplication;
 import io.scrimplb.membership.Application;
 import io.scrimplb.proxy.LocalHealthChecks;
 import io.scrimplb.proxy.check.CheckResult;
+import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.StatusRange;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
@@ -102,7 +104,7 @@ public final class ApplicationChecks implements AutoCloseable {
         Optional<HealthCheckSpec> own = upstream.health().check();
         HealthCheckSpec check = own.filter(one -> one.path().isPresent())
                 .orElseGet(() -> new HealthCheckSpec(
-                        Optional.of(application.paths().get(0)),
+                        Optional.of(firstPath(application, upstream)),
                         own.flatMap(HealthCheckSpec::host),
                         strict ? NO_SERVER_ERROR : STARTED,
                         MAX_INTERVAL,
@@ -112,6 +114,20 @@ public final class ApplicationChecks implements AutoCloseable {
         CompletableFuture<CheckResult> result = new CompletableFuture<>();
         running().checkOnce(upstream.with(upstream.health().with(Optional.of(check))), result::complete);
         return result;
+    }
+
+    /** As the application gets it. It would answer 404 to a prefix that is stripped, even while it is broken. */
+    private static String firstPath(Application application, UpstreamSpec upstream) {
+        String first = application.paths().get(0);
+        for (FilterSpec filter : upstream.filters()) {
+            if (filter.unconditional() instanceof RewriteSpec rewrite
+                    && !rewrite.whole()
+                    && !rewrite.path().isEmpty()
+                    && (filter instanceof RewriteSpec || rewrite.prefixes().contains(first))) {
+                return rewrite.path();
+            }
+        }
+        return first;
     }
 
     /** Whether a connection is that of a check. Takes no lock. */

@@ -17,6 +17,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @Timeout(30)
 final class ApplicationChecksTest {
@@ -28,7 +30,7 @@ final class ApplicationChecksTest {
         HttpServer first = application(port, checked);
         try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> told.add(name + " " + ready))) {
             checks.follow(Map.of(
-                    application(port, "{\"health\":{\"path\":\"/\",\"up\":1}}"),
+                    application(port, "/", "{\"health\":{\"path\":\"/\",\"up\":1}}"),
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
             checked.acquire();
             first.stop(0);
@@ -37,6 +39,30 @@ final class ApplicationChecksTest {
             HttpServer second = application(port, checked);
             assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo("blog/" + port + " true");
             second.stop(0);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        {"rewrite":{"path":"/"}}                                | /
+        {"rewrite":{"path":"/v2"}}                              | /v2
+        {"when":{"paths":["/blog"]},"rewrite":{"path":"/"}}     | /
+        {"when":{"paths":["/blog/old"]},"rewrite":{"path":"/"}} | /blog
+        {"rewrite":{"host":"localhost"}}                        | /blog
+        """)
+    void aDeployAsksForTheFirstPathAsTheApplicationGetsIt(String filter, String path) throws Exception {
+        HttpServer broken = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+        broken.createContext("/", exchange -> {
+            exchange.sendResponseHeaders(exchange.getRequestURI().getRawPath().equals(path) ? 500 : 404, -1);
+            exchange.close();
+        });
+        broken.start();
+        try (ApplicationChecks checks = new ApplicationChecks((name, ready) -> {})) {
+            Application blog = application(broken.getAddress().getPort(), "/blog", "{\"filters\":[" + filter + "]}");
+            assertThat(checks.checkOnce(blog, broken.getAddress(), true).get().reason())
+                    .contains("answered 500");
+        } finally {
+            broken.stop(0);
         }
     }
 
@@ -51,11 +77,11 @@ final class ApplicationChecksTest {
         return server;
     }
 
-    private static Application application(int port, String settings) {
+    private static Application application(int port, String path, String settings) {
         return new Application(
                 "blog",
                 List.of(),
-                List.of("/"),
+                List.of(path),
                 null,
                 port,
                 ApplicationProtocol.HTTP,
