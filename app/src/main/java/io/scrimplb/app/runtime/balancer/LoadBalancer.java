@@ -121,6 +121,7 @@ public final class LoadBalancer implements RunningRole {
     private final Roster roster;
     private final ClusterMembership cluster;
     private final ControlLoop control;
+    private final MemberConditions conditions;
     private final ActiveConfig config;
     private final LocalApplications local;
     private final HostedApplications hosted;
@@ -186,7 +187,7 @@ public final class LoadBalancer implements RunningRole {
                 certificates.material(),
                 heapBytes);
         var savedBackends = new SavedBackends(files, mark, clock);
-        var conditions = new MemberConditions(proxy.members(), cluster::progress);
+        this.conditions = new MemberConditions(proxy.members(), cluster::progress);
         var checks = new SharedHealthChecks(proxy.healthChecks(), peers);
         Parents parents = settings.parents().isEmpty()
                 ? null
@@ -462,6 +463,11 @@ public final class LoadBalancer implements RunningRole {
         return reasons.isEmpty() && !dns.isOpen() ? List.of("the DNS port is not open") : reasons;
     }
 
+    /** As {@link MemberConditions#held}. */
+    public Set<String> held() {
+        return conditions.held();
+    }
+
     public ProxyEngine proxy() {
         return proxy;
     }
@@ -555,6 +561,8 @@ public final class LoadBalancer implements RunningRole {
             // The new process answers DNS queries by now, and the answers here are getting old.
             dns.close();
         }
+        // The cluster is left, so such a request would wait for the whole drain time, and then be cut off.
+        proxy.members().abandonHolds();
         Duration limit = drainTime();
         log.info("draining: {} in flight, at most {} s", proxy.activeExchanges(), limit.toSeconds());
         long start = System.nanoTime();
