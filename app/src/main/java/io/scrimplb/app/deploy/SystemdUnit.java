@@ -61,7 +61,7 @@ public final class SystemdUnit implements Service {
             if (DENIED.matcher(String.valueOf(e.getMessage())).find()) {
                 throw new IOException(
                         "the user " + System.getProperty("user.name") + " may not " + verb + " " + unit
-                                + "; allow that with a rule of polkit, as the page Sleep of the documentation shows",
+                                + "; allow that with a rule of polkit, as the page \"Scale to zero\" shows",
                         e);
             }
             throw e;
