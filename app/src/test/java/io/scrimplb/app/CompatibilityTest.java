@@ -145,6 +145,12 @@ class CompatibilityTest {
     private static void assertHasAll(JsonNode actual, JsonNode sample, String where) {
         if (sample.isObject()) {
             sample.forEachEntry((name, value) -> assertHasAll(actual.path(name), value, name + " of " + where));
+        } else if (sample.isArray() && sample.valueStream().allMatch(JsonNode::isTextual)) {
+            // Some are sets, whose order differs between processes.
+            assertThat(actual.valueStream().map(JsonNode::asText))
+                    .as(where)
+                    .containsExactlyInAnyOrderElementsOf(
+                            sample.valueStream().map(JsonNode::asText).toList());
         } else if (sample.isArray()) {
             assertThat(actual.size()).as(where).isEqualTo(sample.size());
             IntStream.range(0, sample.size()).forEach(i -> assertHasAll(actual.path(i), sample.get(i), where));

@@ -146,9 +146,13 @@ final class ForwardAuthTest {
         assertThat(response.values("Location")).containsExactly("https://auth.example.com/?rd=back");
         assertThat(response.values("Set-Cookie")).containsExactly("a=1", "b=2");
         assertThat(response.text()).endsWith("Found");
-        for (int status : new int[] {304, 401, 403, 404, 500}) {
+        for (int status : new int[] {300, 304, 401, 403, 404, 500}) {
             answers = exchange -> LocalHttp.text(exchange, status, "");
-            assertThat(site.get(APP + "/", SESSION).status()).isEqualTo(status);
+            Response refused = site.get(APP + "/", SESSION);
+            assertThat(refused.status()).isEqualTo(status);
+            assertThat(refused.values("X-Scrimp-Error"))
+                    .isEqualTo(Map.of(401, List.of("unauthorized"), 403, List.of("not-allowed"))
+                            .getOrDefault(status, List.of()));
         }
         assertThat(site.served).isEmpty();
     }
@@ -510,6 +514,20 @@ final class ForwardAuthTest {
 
         assertThat(site.get("shop.example.com/admin").status()).isEqualTo(302);
         assertThat(lastAsked().all()).doesNotContain("public", "good");
+    }
+
+    @Test
+    void onlyTheLoginNamesTheUserEvenIfAnEarlierFilterHasSetTheHeader() throws IOException {
+        site.operator(
+                "shop",
+                "shop.example.com/",
+                "'filters': [{'headers': {'request': {'set': {'Remote-User': 'root', 'Remote-Groups': 'admins'}}}}, {'auth': {'login': 'sso'}}]");
+
+        assertThat(site.get("shop.example.com/", SESSION).status()).isEqualTo(200);
+
+        assertThat(site.last().values("Remote-User")).containsExactly("anna");
+        assertThat(site.last().values("Remote-Groups")).isEmpty();
+        assertThat(lastAsked().values("X-Forwarded-Port")).containsExactly("80");
     }
 
     // ---- Published ways around it

@@ -261,8 +261,7 @@ class QueuedAccessLogTest {
         for (int t = 0; t < threads; t++) {
             String method = "\"T" + t + " ";
             assertThat(target.text().lines().filter(line -> line.contains(method)))
-                    .extracting(line ->
-                            line.substring(line.indexOf(method), line.indexOf(" HTTP/1.1\" 200 4567 \"-\" \"a")))
+                    .extracting(line -> line.substring(line.indexOf(method), line.indexOf(" HTTP/1.1\" 200 4567 ")))
                     .containsExactlyElementsOf(IntStream.range(0, each)
                             .mapToObj(i -> method + "/" + i)
                             .toList());
