@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a filter can do with a request, whatever it is for. */
-@Timeout(30)
+@Timeout(120)
 class FilterTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

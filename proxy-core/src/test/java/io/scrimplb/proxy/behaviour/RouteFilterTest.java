@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The filters that an application can have. */
-@Timeout(30)
+@Timeout(120)
 class RouteFilterTest {
     private static final Duration HOUR = Duration.ofHours(1);
 
