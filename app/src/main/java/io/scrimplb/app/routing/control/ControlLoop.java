@@ -300,10 +300,12 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     private void turn(List<Mailbox.Event> events) {
         long start = System.nanoTime();
-        clockSteps.next(clock.instant(), start).map(ClockSteps::logged).ifPresent(registry::clockSet);
+        followClock();
         boolean changed = false;
         for (Mailbox.Event event : events) {
             changed |= take(event);
+            // The clock may be set while an event is handled.
+            followClock();
         }
         changed |= registry.expire();
         for (InetSocketAddress endpoint : registry.endpointsToCheck()) {
@@ -329,6 +331,13 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         }
         long now = System.nanoTime();
         pacer.worked(now, now - start);
+    }
+
+    private void followClock() {
+        clockSteps
+                .next(clock.instant(), System.nanoTime())
+                .map(ClockSteps::logged)
+                .ifPresent(registry::clockSet);
     }
 
     /** Handles one event. An event that fails is dropped. */

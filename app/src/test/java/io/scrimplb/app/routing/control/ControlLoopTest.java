@@ -208,9 +208,12 @@ class ControlLoopTest {
         loop.announced(backend(1), announcement(1, http("blog")), FACTS);
         loop.announced(backend(1), new Announcement(2, null, List.of(http("blog")), true), FACTS);
         loop.viewChanged(view());
-        loop.change(registry -> false).join();
 
-        ahead.set(Duration.ofDays(3));
+        loop.change(registry -> {
+                    ahead.set(Duration.ofDays(3));
+                    return false;
+                })
+                .join();
 
         loop.change(registry -> true).join();
         assertThat(last().upstreams().get(0).endpoints()).hasSize(1);
