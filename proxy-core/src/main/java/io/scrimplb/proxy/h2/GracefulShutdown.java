@@ -16,16 +16,8 @@ final class GracefulShutdown {
     private boolean complete;
     private long begunNanos;
 
-    /**
-     * Whether the shutdown may begin. Some clients send no request after a GOAWAY, so a new connection is given time for its
-     * first one.
-     *
-     * @param idleNanos how long no stream has been open
-     * @param patienceNanos how long to wait for the first request
-     */
-    boolean mayBegin(H2Codec codec, long idleNanos, long patienceNanos) {
-        boolean used = codec.connection().remote().lastStreamCreated() > 0;
-        return !begun && (used || idleNanos > patienceNanos);
+    boolean hasBegun() {
+        return begun;
     }
 
     void begin(H2Codec codec, ChannelHandlerContext ctx, long nowNanos) {

@@ -8,7 +8,6 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.exchange.ClientPeer;
 import io.scrimplb.proxy.routing.ListenerHandle;
-import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
 import io.scrimplb.proxy.transport.ClientAddresses;
@@ -36,6 +35,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     private final Preface preface;
     private final ConnectionDeadlines deadlines = new ConnectionDeadlines();
     private final GracefulShutdown shutdown = new GracefulShutdown();
+    private final GoAwayTiming timing = new GoAwayTiming();
     private @Nullable ClientPeer peer;
     private boolean settingsReceived;
 
@@ -313,9 +313,12 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         }
     }
 
-    /** A stream has got the head of an application's response. */
+    /** A stream is about to send the head of an application's response. */
     void answered() {
         usefulness++;
+        if (drains() && GoAwayTiming.precedesResponse(codec().connection().numActiveStreams())) {
+            beginShutdown();
+        }
     }
 
     /** A young stream has closed without a response, by a rapid reset or with the connection. A trusted proxy brings many clients. */
@@ -439,19 +442,26 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
 
     /** Closes the connection after the requests that the client has begun. */
     void beginShutdown() {
-        if (isOpen() && shutdown.mayBegin(codec(), 0, 0)) {
+        if (isOpen() && !shutdown.hasBegun()) {
             shutdown.begin(codec(), context(), h2().loop().now());
         }
     }
 
+    /** Whether the connection has to close, and the client does not know yet. */
+    private boolean drains() {
+        return h2().exchanges().context().drains(listener) && isOpen() && !shutdown.hasBegun();
+    }
+
     @Override
     public void drain() {
-        ProxyContext context = h2().exchanges().context();
+        if (!drains()) {
+            return;
+        }
         long now = h2().loop().now();
-        if (isOpen()
-                && context.drains(listener)
-                && shutdown.mayBegin(codec(), deadlines.idleNanos(now), context.firstRequestNanos())) {
-            shutdown.begin(codec(), context(), now);
+        boolean used = codec().connection().remote().lastStreamCreated() > 0;
+        long idleNanos = used && hasRequests() ? 0 : deadlines.idleNanos(now);
+        if (timing.isOverdue(h2().exchanges().context(), used, idleNanos, now)) {
+            beginShutdown();
             if (!hasRequests() && !settingsReceived) {
                 end(Http2Error.NO_ERROR, false);
             }

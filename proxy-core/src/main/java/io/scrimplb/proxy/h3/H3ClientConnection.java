@@ -21,6 +21,7 @@ import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamType;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.h2.GoAwayTiming;
 import io.scrimplb.proxy.h2.H2Limits;
 import io.scrimplb.proxy.h2.H2Resources;
 import io.scrimplb.proxy.routing.ListenerHandle;
@@ -100,6 +101,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     private final ProvedAddresses addresses;
     private final Runnable proved;
     private final QuicProgress progress;
+    private final GoAwayTiming timing = new GoAwayTiming();
     private final List<H3ClientStream> streams = new ArrayList<>();
 
     private boolean established;
@@ -259,9 +261,12 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         listener().counters().sent(loop.index(), bytes);
     }
 
-    /** A stream has got the head of an application's response. */
+    /** A stream is about to send the head of an application's response. */
     void answered() {
         usefulness++;
+        if (port.drains() && GoAwayTiming.precedesResponse(streams.size())) {
+            goAway();
+        }
     }
 
     /** A young stream has closed without a response. A trusted proxy brings many clients. */
@@ -351,11 +356,10 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         }
     }
 
-    /** Some clients send no request after a GOAWAY, so a new connection is given time for its first one. */
     @Override
     public void drain() {
-        if (port.drains()
-                && (nextStreamId > 0 || loop.now() - idleSinceNanos > context().firstRequestNanos())) {
+        long idleNanos = streams.isEmpty() ? loop.now() - idleSinceNanos : 0;
+        if (port.drains() && timing.isOverdue(context(), nextStreamId > 0, idleNanos, loop.now())) {
             goAway();
         }
     }

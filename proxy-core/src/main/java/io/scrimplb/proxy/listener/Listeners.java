@@ -352,7 +352,7 @@ public final class Listeners {
     private void retire(List<Bound> gone) {
         boolean waits = false;
         for (Bound one : gone) {
-            waits |= one.sockets.ignoreNew();
+            waits |= one.sockets.refuseNew();
         }
         if (waits) {
             LockSupport.parkNanos(HANDSHAKE_NANOS);

@@ -118,7 +118,7 @@ public final class ProxyContext {
     }
 
     /**
-     * How long a used HTTP/1.1 connection that has to close waits for one more request. The client may have sent it already, and
+     * How long a used connection that has to close waits for one more request. The client may have sent it already, and
      * it would be lost.
      */
     public long lastRequestNanos() {

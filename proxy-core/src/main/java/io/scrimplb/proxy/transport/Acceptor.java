@@ -113,7 +113,7 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     /**
      * Closes the listening socket after the connections that the kernel has completed are accepted; closing resets the others.
      * A connection in the middle of its TCP handshake cannot be seen from here and is reset. Call {@link
-     * ListeningSockets#ignoreNew} first to avoid that.
+     * ListeningSockets#refuseNew} first to avoid that.
      *
      * @param readsAll whether the end of a read means that no connection waits
      */

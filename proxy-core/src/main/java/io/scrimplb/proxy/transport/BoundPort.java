@@ -20,11 +20,11 @@ public interface BoundPort {
     void accept();
 
     /**
-     * Ignores new connections from now on.
+     * Refuses new connections from now on.
      *
      * @return whether the caller should give handshakes that have begun a moment before it closes the port
      */
-    boolean ignoreNew();
+    boolean refuseNew();
 
     /** Takes no further clients, and closes the sockets. Blocks. */
     void close();

@@ -298,7 +298,7 @@ public final class DatagramSockets implements BoundPort {
     }
 
     @Override
-    public boolean ignoreNew() {
+    public boolean refuseNew() {
         return false;
     }
 

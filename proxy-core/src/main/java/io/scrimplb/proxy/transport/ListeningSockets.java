@@ -7,6 +7,7 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.ServerChannelRecvByteBufAllocator;
 import io.netty.channel.epoll.EpollServerSocketChannel;
+import io.netty.channel.unix.IntegerUnixChannelOption;
 import io.netty.channel.unix.UnixChannel;
 import io.netty.channel.unix.UnixChannelOption;
 import io.scrimplb.proxy.endpoint.Endpoint;
@@ -57,6 +58,10 @@ public final class ListeningSockets implements BoundPort {
 
     /** See {@link Acceptor}. A loop may have an eighth more connections than another one before any are passed on. */
     private static final int SHARED_SLACK_DIVISOR = 8;
+
+    // From Linux's asm-generic/socket.h.
+    private static final int SOL_SOCKET = 1;
+    private static final int SO_BINDTOIFINDEX = 62;
 
     private static final Logger log = LoggerFactory.getLogger(ListeningSockets.class);
 
@@ -290,20 +295,27 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Ignores new connections from now on. TCP handshakes that have begun still complete.
+     * Refuses new connections from now on, while TCP handshakes that have begun still complete. Closing a listening socket would reset
+     * those, and under load there is always one.
      *
-     * @return false if the system does not support it, or if another process wants them
+     * <p>The sockets are bound to a network interface that does not exist, so that no SYN finds them. Linux allows that without
+     * privileges since 5.7. A handshake keeps the interface that it began with.
+     *
+     * @return false if the system does not support it, or if another process wants the connections
      */
     @Override
-    public boolean ignoreNew() {
-        if (shared) {
+    public boolean refuseNew() {
+        if (shared || loops.api() == SocketApi.NIO) {
             return false;
         }
-        boolean ignored = loops.api() != SocketApi.NIO;
-        for (Socket socket : sockets) {
-            ignored = ignored && SynFilter.attach(socket.channel());
+        try {
+            var device = new IntegerUnixChannelOption("SO_BINDTOIFINDEX", SOL_SOCKET, SO_BINDTOIFINDEX);
+            sockets.forEach(socket -> socket.channel().config().setOption(device, Integer.MAX_VALUE));
+            return true;
+        } catch (ChannelException e) {
+            log.debug("new connections cannot be refused before the port closes: {}", reason(e));
+            return false;
         }
-        return ignored;
     }
 
     /** Accepts the waiting connections, then closes the sockets. Blocks, so it must not run on an event loop. */

@@ -134,6 +134,42 @@ class DrainTest {
     }
 
     @Test
+    void aClientOfHttp2IsAskedToLeaveWhileItWaitsForAResponse() throws Exception {
+        proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
+        InetSocketAddress address = proxy.web();
+        H2Client kept = proxy.with(H2Client.connect(address));
+        assertThat(kept.fetch("a.test", "/").text()).isEqualTo("done");
+
+        CompletableFuture<Boolean> drained = drainWithoutHurry();
+        awaitRefused(address);
+        int stream = kept.get("a.test", "/slow");
+
+        assertThat(kept.silentFor(Duration.ofMillis(600))).isTrue();
+        answer.countDown();
+        assertThat(kept.next().is(H2Frame.GOAWAY)).isTrue();
+        assertThat(kept.response(stream).text()).isEqualTo("done");
+        assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
+        kept.close();
+        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void aClientOfHttp2IsAskedToLeaveAfterAWhileEvenIfItGetsNoResponse() throws Exception {
+        proxy.drainPatience(Duration.ofMillis(100)).start(SpecBuilder.webTo(endpoint.address()));
+        H2Client waiting = proxy.with(H2Client.connect(proxy.web()));
+        int stream = waiting.get("a.test", "/slow");
+        await().until(() -> endpoint.requests() == 1);
+
+        CompletableFuture<Boolean> drained = drainWithoutHurry();
+
+        assertThat(waiting.next(H2Frame.GOAWAY, 0).errorCode()).isEqualTo(H2Frame.NO_ERROR);
+        answer.countDown();
+        assertThat(waiting.response(stream).text()).isEqualTo("done");
+        waiting.close();
+        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
     void whatDoesNotEndInTimeIsReported() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         slowRequest();

@@ -475,6 +475,25 @@ final class QuicTest {
     }
 
     @Test
+    void aStopAsksTheClientToLeaveWhileItWaitsForAResponse() throws Exception {
+        proxy.drainPatience(Duration.ofMinutes(2)).start(spec());
+        QuicPeer client = client();
+        QuicPeer.Call call = client.get(HOST, "/wait");
+        awaitActive(1);
+
+        CompletableFuture<Boolean> stopped =
+                CompletableFuture.supplyAsync(() -> proxy.server().drain(PATIENCE, false));
+
+        await().during(Duration.ofSeconds(1))
+                .atMost(PATIENCE)
+                .until(() -> client.goAways().isEmpty());
+        release.complete(null);
+        assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
+        assertThat(stopped.get()).isTrue();
+        assertThat(client.goAways()).hasSize(2);
+    }
+
+    @Test
     void aStopWaitsUntilTheClientHasTheEndOfItsResponse() throws Exception {
         proxy.start(spec());
         DatagramPath path = path();

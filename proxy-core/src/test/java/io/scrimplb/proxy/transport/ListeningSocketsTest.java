@@ -16,7 +16,6 @@ import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.net.SocketTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -249,19 +248,14 @@ class ListeningSocketsTest {
 
     @ParameterizedTest
     @EnumSource(value = SocketApi.class, mode = EnumSource.Mode.EXCLUDE, names = "NIO")
-    void newConnectionsAreIgnoredAndTheOthersServedBeforeTheSocketIsClosed(SocketApi api) throws Exception {
-        ListeningSockets sockets = bind(loops(api, 2), ANY);
+    void newConnectionsAreRefusedAndTheOthersServedBeforeTheSocketIsClosed(SocketApi api) throws Exception {
+        ListeningSockets sockets = bind(loops(api, 2), ANY, false);
         connect(sockets.address(), 8);
 
-        boolean ignores = sockets.ignoreNew();
-        assumeTrue(
-                ignores || "root".equals(System.getProperty("user.name")),
-                "they need root, to filter a socket on this kernel");
-        assertThat(ignores).isTrue();
+        assertThat(sockets.refuseNew()).isTrue();
 
-        try (Socket late = new Socket()) {
-            assertThatThrownBy(() -> late.connect(sockets.address(), 200)).isInstanceOf(SocketTimeoutException.class);
-        }
+        assertThatThrownBy(() -> connect(sockets.address(), 1)).isInstanceOf(ConnectException.class);
+        sockets.accept();
         await().atMost(SOON).until(() -> connections.size() == 8);
         sockets.close();
         assertThatThrownBy(() -> connect(sockets.address(), 1)).isInstanceOf(ConnectException.class);

@@ -1,0 +1,39 @@
+package io.scrimplb.proxy.h2;
+
+import io.scrimplb.proxy.routing.ProxyContext;
+
+/**
+ * Chooses when a connection of HTTP/2 or HTTP/3 that has to close gets its first GOAWAY. Runs on the connection's event loop.
+ *
+ * <p>Chromium fails a request, and does not repeat it, if a GOAWAY arrives after it has chosen the connection and before it has opened
+ * the stream. A browser in use is least likely to be there while it waits for its only response, so the GOAWAY goes ahead of such a
+ * response. It is sent alone if the client is quiet, or if no such response comes in time.
+ */
+public final class GoAwayTiming {
+    private boolean waiting;
+    private long sinceNanos;
+
+    /** Whether to send it before the head of a response, given the number of open streams. */
+    public static boolean precedesResponse(int streams) {
+        return streams == 1;
+    }
+
+    /**
+     * Whether to send it alone. The wait for a response begins with the first call. Some clients send no request after a GOAWAY, so
+     * a new connection is always given time for its first one.
+     *
+     * @param used whether the connection has had a request
+     * @param idleNanos how long no stream has been open; 0 if one is
+     * @param nowNanos as {@link System#nanoTime()}
+     */
+    public boolean isOverdue(ProxyContext context, boolean used, long idleNanos, long nowNanos) {
+        if (!used) {
+            return idleNanos > context.firstRequestNanos();
+        }
+        if (!waiting) {
+            waiting = true;
+            sinceNanos = nowNanos;
+        }
+        return Math.max(idleNanos, nowNanos - sinceNanos) >= context.lastRequestNanos();
+    }
+}
