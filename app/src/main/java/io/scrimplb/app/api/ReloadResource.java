@@ -38,7 +38,7 @@ public final class ReloadResource {
                     "a load balancer loses no request by 'scrimp lb --replace' with its flags, or as a service by 'systemctl reload scrimplb'");
         }
         if (result.applied() && !result.errors().isEmpty()) {
-            lines.add("these errors keep applications from changing:");
+            lines.add("these parts are not in force:");
         }
         lines.addAll(result.errors());
         return Reply.text(result.errors().isEmpty() ? 200 : INVALID, String.join("\n", lines));

@@ -49,6 +49,7 @@ record CommandContext(
 
     /** Logs the warnings about the configuration. */
     void logWarnings(LoadedConfig config) {
+        config.skipped().forEach(problem -> LoggerFactory.getLogger(Main.class).warn("{}", problem));
         config.warnings().forEach(note -> LoggerFactory.getLogger(Main.class).warn(note));
     }
 }

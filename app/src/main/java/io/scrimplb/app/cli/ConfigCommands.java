@@ -32,9 +32,10 @@ record ConfigCommands(CommandContext context) {
                 throw new CommandFailure(
                         ExitCode.CONFIGURATION, "no configuration file found; name one with scrimp validate -c FILE");
             }
-            LoadedConfig config = load(found);
+            LoadedConfig config = load(flags.file());
             List<String> notes = new ArrayList<>(config.warnings());
             List<String> problems = new ArrayList<>();
+            config.skipped().forEach(problem -> problems.add(problem.toString()));
             CertificateFiles.Check certificates = CertificateFiles.check(config, Instant.now());
             certificates.problems().forEach(problem -> problems.add(problem.toString()));
             notes.addAll(certificates.warnings());
@@ -74,6 +75,7 @@ record ConfigCommands(CommandContext context) {
             for (EffectiveValue value : config.values()) {
                 out.println(value);
             }
+            config.skipped().forEach(problem -> out.println("# note: " + problem));
             config.warnings().forEach(note -> out.println("# note: " + note));
             return ExitCode.OK;
         });
@@ -100,10 +102,10 @@ record ConfigCommands(CommandContext context) {
     }
 
     /** Checks the file for the role that it names. Without a role, checks only the rules for both roles. */
-    private LoadedConfig load(Optional<Path> found) throws Exception {
-        LoadedConfig config = context.loader().load(new LoadRequest(found, Optional.empty(), Overrides.NONE));
+    private LoadedConfig load(Optional<Path> named) throws Exception {
+        LoadedConfig config = context.loader().load(new LoadRequest(named, Optional.empty(), Overrides.NONE));
         return config.config().role().isEmpty()
                 ? config
-                : context.loader().load(new LoadRequest(found, config.config().role(), Overrides.NONE));
+                : context.loader().load(new LoadRequest(named, config.config().role(), Overrides.NONE));
     }
 }

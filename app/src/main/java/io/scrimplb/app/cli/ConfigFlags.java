@@ -32,8 +32,8 @@ final class ConfigFlags {
         this.file = OptionSpec.builder("-c", "--config", "-config-file")
                 .paramLabel("FILE")
                 .type(Path.class)
-                .description("Configuration file, JSON or YAML. Default: the first of ./scrimp.json, ./scrimp.yaml,"
-                        + " /etc/scrimplb/scrimp.json")
+                .description(
+                        "Configuration file, JSON or YAML. Default: scrimp.json or scrimp.yaml, here or in /etc/scrimplb")
                 .build();
         command.addOption(file);
     }

@@ -79,9 +79,9 @@ public final class ApplicationDirectory {
      * The content of the directory at one moment.
      *
      * @param applications in the order of the file names, one for each endpoint
-     * @param problems errors in files that were skipped
+     * @param problems errors in files that were skipped, and missing error pages
      * @param warnings warnings, one line each
-     * @param outdated the applications that go on with the last valid content of a broken file, by that file
+     * @param outdated the applications that go on although their file has a problem, by that file
      */
     public record Reading(
             List<ApplicationConfig> applications,
@@ -101,7 +101,7 @@ public final class ApplicationDirectory {
     }
 
     /**
-     * The content of one file. Has no applications if there are problems.
+     * The content of one file. Has no applications if there are other problems than missing error pages.
      *
      * @param text what the applications were read from; empty if there are none
      * @param named other files that it names and that were read
@@ -290,7 +290,7 @@ public final class ApplicationDirectory {
                     .ifPresent(authorities -> named.add(authorities.file()));
             located.addAll(Located.of(values, allowed));
         }
-        return new FileReading(file, source.orElse(""), named, located, List.of(), warnings);
+        return new FileReading(file, source.orElse(""), named, located, inlined.missingPages(), warnings);
     }
 
     /** If two files have different applications with the same name, the first file wins. */

@@ -118,6 +118,9 @@ public final class ApplicationLabels {
     }
 
     private static @Nullable ValueType<?> typeOf(@Nullable ValueType<?> parent, String part) {
+        if (parent instanceof ListType<?> list && list.single()) {
+            return typeOf(list.element(), part);
+        }
         if (parent instanceof ObjectType object) {
             for (Key<?> key : object.keys()) {
                 if (key.matches(part)) {

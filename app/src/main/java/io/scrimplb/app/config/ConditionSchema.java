@@ -79,8 +79,8 @@ final class ConditionSchema {
             .protective();
     static final Key<List<Values>> UNLESS = Key.of(
             "unless",
-            new ListType<>("conditions", CONDITION),
-            "Skips the filters of this entry for requests that fit one of these conditions.");
+            new ListType<>("conditions", CONDITION, true),
+            "Skips the filters of this entry for requests that fit this condition, or one of a list.");
 
     private ConditionSchema() {}
 

@@ -2,6 +2,7 @@ package io.scrimplb.app.config;
 
 import io.scrimplb.app.config.schema.ConfigNode;
 import io.scrimplb.app.config.schema.ConfigNode.Mapping;
+import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.DocumentParser;
 import io.scrimplb.app.config.schema.EffectiveValue;
 import io.scrimplb.app.config.schema.ProblemList;
@@ -19,7 +20,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Loads the configuration from flags, environment variables, a file and defaults. Earlier ones override later ones.
@@ -27,8 +30,10 @@ import java.util.Optional;
  */
 public final class ConfigLoader {
     /** The first of these files that exists is read if no file is named. */
-    public static final List<Path> SEARCH_PATH =
-            List.of(Path.of("scrimp.json"), Path.of("scrimp.yaml"), Path.of("/etc/scrimplb/scrimp.json"));
+    public static final List<Path> SEARCH_PATH = Stream.of("", "/etc/scrimplb")
+            .flatMap(directory ->
+                    Stream.of("scrimp.json", "scrimp.yaml", "scrimp.yml").map(name -> Path.of(directory, name)))
+            .toList();
 
     /** Environment variable with the name of the file. */
     private static final String FILE_VARIABLE = "SCRIMP_CONFIG";
@@ -110,9 +115,8 @@ public final class ConfigLoader {
             LoadRequest request, Optional<Path> file, Mapping tree, Substitution substitution, ProblemList problems)
             throws ConfigException {
         SchemaReader reader = new SchemaReader(problems, ScrimpSchema::typeOf);
-        Values root = reader.read(
-                        ScrimpSchema.ROOT, InlinedFiles.anywhere(problems).apply(tree), "")
-                .orElseThrow();
+        InlinedFiles inlined = InlinedFiles.anywhere(problems);
+        Values root = reader.read(ScrimpSchema.ROOT, inlined.apply(tree), "").orElseThrow();
         new ConfigChecks(problems).check(root, request.role());
         failOn(problems, false);
         List<EffectiveValue> values = ScrimpSchema.withRoleDefaults(reader.effective(), root, request.role());
@@ -123,8 +127,29 @@ public final class ConfigLoader {
                 file,
                 values,
                 warnings,
+                Stream.concat(unread(request, file), inlined.missingPages().stream())
+                        .toList(),
                 request.overrides().onlyOrchestrator(),
                 () -> load(request));
+    }
+
+    /** The other files of the search path in the directory of the one that was found. Their author expects them to apply. */
+    private Stream<ConfigProblem> unread(LoadRequest request, Optional<Path> file) {
+        if (file.isEmpty()
+                || request.file().isPresent()
+                || !environment.getOrDefault(FILE_VARIABLE, "").isEmpty()) {
+            return Stream.empty();
+        }
+        Path read = file.get();
+        return searchPath.stream()
+                .filter(other -> !other.equals(read)
+                        && Objects.equals(other.getParent(), read.getParent())
+                        && Files.exists(other))
+                .map(other -> new ConfigProblem(
+                        new ValueOrigin.InFile(other.toString(), 0, 0),
+                        "",
+                        "is not read, because " + read
+                                + " comes first; put all settings into one of them, and delete the other"));
     }
 
     /** The file that {@link #load} would read. Empty if none is named and none is found. */

@@ -26,6 +26,7 @@ public final class ConfigurationWatch {
     // Guarded by the lock.
     private List<String> errors = List.of();
     private List<String> needRestart = List.of();
+    private List<ConfigProblem> skipped;
     private boolean refused;
     private long seen;
     private long read;
@@ -37,6 +38,8 @@ public final class ConfigurationWatch {
         // A pipe can be read only once.
         this.file = started.file().map(Path::toFile).filter(File::isFile);
         this.read = stamp();
+        this.skipped = started.skipped();
+        publish();
     }
 
     private long stamp() {
@@ -48,7 +51,7 @@ public final class ConfigurationWatch {
         loading.lock();
         try {
             read = stamp();
-            Reload result = Reload.run(started, role, apply);
+            Reload result = Reload.run(started, role, apply.andThen(fresh -> skipped = fresh.skipped()));
             refused = !result.applied();
             errors = refused ? result.errors() : List.of();
             needRestart = refused ? needRestart : result.needRestart();
@@ -97,6 +100,9 @@ public final class ConfigurationWatch {
         } else if (refused) {
             all.add(new Problem(FILE, "it is valid again, but the last reload has failed: run 'scrimp reload'"));
         }
+        skipped.stream()
+                .limit(MAX_ERRORS)
+                .forEach(one -> all.add(new Problem(FILE, one + "; run 'scrimp reload' afterwards").warning()));
         if (!needRestart.isEmpty()) {
             all.add(new Problem(
                     "restart",

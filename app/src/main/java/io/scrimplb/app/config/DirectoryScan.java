@@ -192,7 +192,9 @@ final class DirectoryScan {
             return settle(stamps, latest, earlier, now, now);
         }
         KnownFile earlier = before.get();
-        boolean changed = !latest.equals(earlier.latest()) || !same;
+        boolean changed = !same
+                || !latest.problems().equals(earlier.latest().problems())
+                || !latest.text().equals(earlier.latest().text());
         if (!changed && earlier.invalidSince().isEmpty()) {
             return earlier;
         }
@@ -200,11 +202,14 @@ final class DirectoryScan {
         return settle(stamps, latest, earlier.inForce(), since, now);
     }
 
-    /** Reports an invalid file after it has not changed for {@link #SETTLE}. Its last valid content stays in force. */
+    /** Reports an invalid file after it has not changed for {@link #SETTLE}. Its last valid content stays in force, unless it only lacks a page. */
     private KnownFile settle(List<Stamp> stamps, FileReading latest, FileReading inForce, Instant since, Instant now) {
         if (!first && Duration.between(since, now).compareTo(SETTLE) < 0) {
             unsettled = true;
             return new KnownFile(stamps, latest, inForce, Optional.of(since));
+        }
+        if (!latest.applications().isEmpty()) {
+            return new KnownFile(stamps, latest, latest, Optional.empty());
         }
         FileReading kept = new FileReading(
                 latest.file(),

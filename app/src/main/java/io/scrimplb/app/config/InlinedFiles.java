@@ -8,6 +8,7 @@ import io.scrimplb.app.config.schema.ConfigNode;
 import io.scrimplb.app.config.schema.ConfigNode.Mapping;
 import io.scrimplb.app.config.schema.ConfigNode.Scalar;
 import io.scrimplb.app.config.schema.ConfigNode.Sequence;
+import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.ContainedFile;
 import io.scrimplb.app.config.schema.ProblemList;
 import io.scrimplb.app.config.schema.QuotedText;
@@ -68,6 +69,7 @@ final class InlinedFiles {
     private final Optional<Path> directory;
     private final ProblemList problems;
     private final Map<Named, String> contents = new LinkedHashMap<>();
+    private final ProblemList missingPages = new ProblemList();
     private long chars;
 
     private InlinedFiles(Optional<Path> directory, ProblemList problems) {
@@ -90,6 +92,11 @@ final class InlinedFiles {
         return contents.keySet().stream().map(Named::file).toList();
     }
 
+    /** The pages that were left out so far, because their files cannot be used. Unlike an authority, a page protects nothing. */
+    List<ConfigProblem> missingPages() {
+        return missingPages.list();
+    }
+
     ConfigNode apply(ConfigNode document) {
         return apply(document, "", "");
     }
@@ -110,10 +117,10 @@ final class InlinedFiles {
         mapping.entries().forEach((key, entry) -> {
             String inner = Values.join(path, QuotedText.line(key));
             Optional<Kind> kind = kind(parent, key);
-            ConfigNode value = kind.isPresent() && entry.value() instanceof Scalar written
+            Optional<ConfigNode> value = kind.isPresent() && entry.value() instanceof Scalar written
                     ? inline(kind.get(), written, inner)
-                    : apply(entry.value(), inner, key);
-            entries.put(key, new ConfigNode.Entry(entry.keyOrigin(), value));
+                    : Optional.of(apply(entry.value(), inner, key));
+            value.ifPresent(kept -> entries.put(key, new ConfigNode.Entry(entry.keyOrigin(), kept)));
         });
         return new Mapping(mapping.origin(), entries);
     }
@@ -125,9 +132,10 @@ final class InlinedFiles {
         return ErrorPageSchema.ERROR_PAGES.matches(parent) ? Optional.of(Kind.PAGE) : Optional.empty();
     }
 
-    private Scalar inline(Kind kind, Scalar written, String path) {
+    /** Empty for a page that is left out. */
+    private Optional<ConfigNode> inline(Kind kind, Scalar written, String path) {
         if (written.kind() != ConfigNode.Kind.TEXT || kind.isContent(written.text())) {
-            return written;
+            return Optional.of(written);
         }
         try {
             Path file = ScalarTypes.FILE.parse(written.text());
@@ -138,10 +146,14 @@ final class InlinedFiles {
                 throw new BadValueException(
                         "is beyond the 1 MiB of pages and certificates that a backend can announce; shorten them");
             }
-            return Scalar.of(written.origin(), content);
+            return Optional.of(Scalar.of(written.origin(), content));
         } catch (BadValueException bad) {
+            if (kind == Kind.PAGE) {
+                missingPages.add(written.origin(), path, bad.reason() + "; until then, clients get the default page");
+                return Optional.empty();
+            }
             problems.add(written.origin(), path, bad.reason());
-            return new Scalar(written.origin(), ConfigNode.Kind.REPORTED, "");
+            return Optional.of(new Scalar(written.origin(), ConfigNode.Kind.REPORTED, ""));
         }
     }
 

@@ -10,7 +10,6 @@ import io.scrimplb.app.config.schema.ValueType;
 import io.scrimplb.app.config.schema.ValueType.ListType;
 import io.scrimplb.app.config.schema.ValueType.MapType;
 import io.scrimplb.app.config.schema.ValueType.ObjectType;
-import io.scrimplb.app.config.schema.ValueType.ScalarType;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
@@ -61,7 +60,7 @@ public final class JsonSchema {
         if (type instanceof ListType<?> list) {
             ObjectNode element = of(list.element(), name);
             ObjectNode array = typed("array").set("items", element);
-            return list.element() instanceof ScalarType<?> ? anyOf(array, element) : array;
+            return list.single() ? anyOf(array, element) : array;
         }
         if (type instanceof MapType<?> map) {
             return typed("object").set("additionalProperties", of(map.value(), name));

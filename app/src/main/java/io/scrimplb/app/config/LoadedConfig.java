@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.EffectiveValue;
 import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.membership.Role;
@@ -17,6 +18,7 @@ import java.util.stream.Stream;
  * @param file the file that it was read from; empty if there is none
  * @param values all effective values in the order of the schema, secrets masked
  * @param warnings warnings, one line each
+ * @param skipped mistakes that do not keep it from being used: missing error pages, and files that are not read
  * @param onlyOrchestrator whether it is for {@code scrimp orchestrator}, which opens no port for clients
  * @param source reads the configuration again
  */
@@ -25,11 +27,13 @@ public record LoadedConfig(
         Optional<Path> file,
         List<EffectiveValue> values,
         List<String> warnings,
+        List<ConfigProblem> skipped,
         boolean onlyOrchestrator,
         Source source) {
     public LoadedConfig {
         values = List.copyOf(values);
         warnings = List.copyOf(warnings);
+        skipped = List.copyOf(skipped);
     }
 
     /** Whether a key at the top has a value from the file, the environment or a flag. */
@@ -76,6 +80,7 @@ public record LoadedConfig(
                 file,
                 values,
                 warnings,
+                skipped,
                 onlyOrchestrator,
                 () -> source.load().map(change));
     }

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
  * What came of reading the configuration again.
  *
  * @param applied false if the file has a mistake, so that nothing has changed
- * @param errors one line each. If it was applied, they are those of {@code application-config-dir}
+ * @param errors one line each. If it was applied, they are those of {@code application-config-dir} and {@link LoadedConfig#skipped}
  * @param needRestart the keys whose values differ from those at the start, and that apply only after a restart
  */
 public record Reload(boolean applied, List<String> errors, List<String> needRestart) {
@@ -58,6 +58,7 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             if (role == Role.LOAD_BALANCER) {
                 StaticBackendLimit.check(fresh);
             }
+            fresh.skipped().forEach(problem -> log.warn("{}", problem));
             fresh.warnings().forEach(note -> log.warn("{}", note));
             apply.accept(fresh);
             List<String> keys = needRestart(started, fresh, role);
@@ -67,7 +68,11 @@ public record Reload(boolean applied, List<String> errors, List<String> needRest
             List<ConfigProblem> broken = fresh.applicationDirectory()
                     .map(directory -> directory.read().problems())
                     .orElse(List.of());
-            return new Reload(true, lines(broken), keys);
+            return new Reload(
+                    true,
+                    lines(Stream.concat(fresh.skipped().stream(), broken.stream())
+                            .toList()),
+                    keys);
         } catch (ConfigException e) {
             e.problems().forEach(problem -> log.error("not reloaded: {}", problem));
             return new Reload(false, lines(e.problems()), List.of());

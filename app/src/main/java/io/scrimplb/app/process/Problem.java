@@ -12,6 +12,7 @@ import java.util.Locale;
  * @param summary a short sentence for a headline, without the cure; empty until {@link #on} for the usual one of its subject
  * @param condition stays the same while the message changes; its first word is for programs. Empty if the message identifies it
  * @param endpoint the one that is to blame; empty for none
+ * @param reporter handle of the member without which nobody sees it; empty if this process sees it itself
  */
 public record Problem(
         Subject subject,
@@ -20,7 +21,8 @@ public record Problem(
         Severity severity,
         String summary,
         String condition,
-        String endpoint) {
+        String endpoint,
+        String reporter) {
     /** The condition of an application that serves nobody. */
     public static final String DOWN = "down";
 
@@ -38,6 +40,9 @@ public record Problem(
 
     /** The condition of a certificate or token that has expired, or will soon. */
     public static final String EXPIRY = "expiry";
+
+    /** The condition of a port whose clients get the self-signed certificate, because there is no other. */
+    public static final String SELF_SIGNED = "self-signed";
 
     /** The condition of a list that leaves problems out. */
     public static final String FULL = "full";
@@ -58,7 +63,7 @@ public record Problem(
 
     /** With the usual severity and summary of its subject. */
     public Problem(Subject subject, String message, Instant since) {
-        this(subject, message, since, ProblemKinds.severity(subject.kind()), "", "", "");
+        this(subject, message, since, ProblemKinds.severity(subject.kind()), "", "", "", "");
     }
 
     /** The same, seen now. {@link Problems} keeps the first time of a problem that lasts. */
@@ -85,12 +90,12 @@ public record Problem(
     }
 
     public Problem as(Severity other) {
-        return new Problem(subject, message, since, other, summary, condition, endpoint);
+        return new Problem(subject, message, since, other, summary, condition, endpoint, reporter);
     }
 
     /** With a condition and a summary of its own. */
     public Problem called(String otherCondition, String otherSummary) {
-        return new Problem(subject, message, since, severity, otherSummary, otherCondition, endpoint);
+        return new Problem(subject, message, since, severity, otherSummary, otherCondition, endpoint, reporter);
     }
 
     /** For a problem whose message never changes: it gets an alert of its own, beside others of its subject. */
@@ -99,19 +104,23 @@ public record Problem(
     }
 
     public Problem blaming(String address) {
-        return new Problem(subject, message, since, severity, summary, condition, address);
+        return new Problem(subject, message, since, severity, summary, condition, address, reporter);
+    }
+
+    public Problem reportedBy(String member) {
+        return new Problem(subject, message, since, severity, summary, condition, endpoint, member);
     }
 
     public Problem saying(String otherMessage) {
-        return new Problem(subject, otherMessage, since, severity, summary, condition, endpoint);
+        return new Problem(subject, otherMessage, since, severity, summary, condition, endpoint, reporter);
     }
 
     public Problem about(Subject other) {
-        return new Problem(other, message, since, severity, summary, condition, endpoint);
+        return new Problem(other, message, since, severity, summary, condition, endpoint, reporter);
     }
 
     Problem seenAt(Instant first) {
-        return new Problem(subject, message, first, severity, summary, condition, endpoint);
+        return new Problem(subject, message, first, severity, summary, condition, endpoint, reporter);
     }
 
     /** With a summary, which names the machine that has found it if it concerns only that one. */

@@ -39,7 +39,8 @@ final class ProblemKinds {
             case "docker" -> "A container on " + machine + " is not served";
             case "scrimp add", "the configuration file or --app" -> "An application on " + machine + " is not served";
             case "definitions" -> "An application on " + machine + " is defined twice";
-            case "configuration file" -> "The configuration file on " + machine + " is not in force";
+            case "configuration file" ->
+                "The configuration file on " + machine + (error ? " is not in force" : " needs attention");
             case "standard ports" -> machine + " does not serve the standard ports";
             case "restart" -> machine + " needs a restart";
             case "credential" -> "The credential of " + machine + " needs attention";

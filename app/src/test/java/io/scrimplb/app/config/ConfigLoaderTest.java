@@ -9,6 +9,7 @@ import io.scrimplb.proxy.ProxyOptions.Transport;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -281,6 +282,45 @@ class ConfigLoaderTest {
                         .cluster()
                         .portFor(Role.LOAD_BALANCER))
                 .isEqualTo(2);
+    }
+
+    @Test
+    void saysThatASecondFileInTheSameDirectoryIsNotRead() throws Exception {
+        Path json = Files.writeString(directory.resolve("scrimp.json"), "{}");
+        Path yaml = Files.writeString(directory.resolve("scrimp.yaml"), "port: 2");
+        Path elsewhere = Files.writeString(
+                Files.createDirectory(directory.resolve("etc")).resolve("scrimp.json"), "{}");
+        ConfigLoader loader = new ConfigLoader(Map.of(), List.of(json, yaml, elsewhere));
+
+        assertThat(loader.load(new LoadRequest(Optional.empty(), Optional.empty(), Overrides.NONE))
+                        .skipped())
+                .singleElement()
+                .asString()
+                .startsWith(yaml + ": is not read, because " + json);
+        assertThat(loader.load(new LoadRequest(Optional.of(json), Optional.empty(), Overrides.NONE))
+                        .skipped())
+                .isEmpty();
+        assertThat(ConfigLoader.SEARCH_PATH).contains(Path.of("scrimp.yaml"), Path.of("/etc/scrimplb/scrimp.yaml"));
+    }
+
+    @Test
+    void unlessTakesOneConditionWithoutBrackets() throws Exception {
+        String file = "backend-config: {applications: [{name: a, port: 1, filters: [{unless: %s, allow: 10.0.0.1}]}]}";
+        List<ApplicationSettings> read = new ArrayList<>();
+        for (String unless : List.of("{paths: /feed}", "[{paths: /feed}]")) {
+            read.add(Loading.settings(Loading.text(directory, "b.yaml", file.formatted(unless))
+                    .load()
+                    .config()
+                    .backend()
+                    .applications()
+                    .get(0)));
+        }
+
+        assertThat(read.get(0).filters()).hasSize(1).isEqualTo(read.get(1).filters());
+        assertThat(Loading.text(directory, "b.yaml", file.formatted("{}")).problems())
+                .singleElement()
+                .asString()
+                .contains("is empty");
     }
 
     @Test

@@ -53,6 +53,23 @@ class DirectoryScanTest {
     }
 
     @Test
+    void servesAnApplicationWithoutItsErrorPageButNotWithoutItsAuthority() throws Exception {
+        write("{\"name\": \"a\", \"port\": 1, \"error-pages\": {\"502\": \"down.html\"}}");
+        Files.writeString(
+                directory.resolve("b.scrimp.yaml"), "{name: b, port: 2, filters: [{auth: {client-ca: ca.pem}}]}");
+
+        ApplicationDirectory.Reading reading = scan.scan();
+        assertThat(ports(reading)).containsExactly(1);
+        assertThat(reading.problems()).hasSize(2).first().asString().contains("down.html", "default page");
+        assertThat(scan.scan()).isEqualTo(reading);
+        assertThat(scan.isUnsettled()).isFalse();
+
+        Files.writeString(directory.resolve("down.html"), "<p>back");
+        assertThat(scan.scan().problems()).singleElement().asString().contains("ca.pem");
+        assertThat(scan.scan().applications().get(0).options().settings()).contains("<p>back");
+    }
+
+    @Test
     void reportsErrorsOfTheFirstScanAtOnce() throws Exception {
         write(BAD);
 

@@ -7,6 +7,7 @@ import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Role;
 import io.scrimplb.membership.announce.OwnAnnouncement;
 import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.membership.wire.WireCodec;
@@ -63,7 +64,7 @@ final class ErrorPagesTest {
         Path large = Files.writeString(directory.resolve("large.html"), LARGE + LARGE);
         Path secret = Files.writeString(directory.resolve("secret"), "password");
 
-        assertThat(backend(application("/no/502.html")).problems())
+        assertThat(backend(application("/no/502.html")).load().skipped())
                 .singleElement()
                 .asString()
                 .contains("b.json:2:", "error-pages.502", "no such file");
@@ -71,7 +72,7 @@ final class ErrorPagesTest {
                 .singleElement()
                 .asString()
                 .contains("b.json:2:", "shorten");
-        assertThat(backend(application(secret)).problems())
+        assertThat(backend(application(secret)).load().skipped())
                 .singleElement()
                 .asString()
                 .contains("is not HTML");
@@ -103,6 +104,25 @@ final class ErrorPagesTest {
                                 .get(0))
                         .filters()))
                 .containsExactly("<p>own");
+    }
+
+    @Test
+    void aMissingPageOfTheConfigurationFileIsAProblemUntilAReloadFindsIt() throws Exception {
+        Path page = directory.resolve("502.html");
+        LoadedConfig loaded = backend(application(page)).load();
+        ConfigurationWatch watch = new ConfigurationWatch(loaded, Role.BACKEND);
+
+        assertThat(Loading.settings(loaded.config().backend().applications().get(0))
+                        .filters())
+                .isEmpty();
+        assertThat(watch.problems()).singleElement().asString().contains("502.html", "default page");
+        assertThat(watch.reload(fresh -> {}).errors())
+                .singleElement()
+                .asString()
+                .contains("502.html");
+        Files.writeString(page, "<p>back");
+        assertThat(watch.reload(fresh -> {}).errors()).isEmpty();
+        assertThat(watch.problems()).isEmpty();
     }
 
     @Test

@@ -149,7 +149,7 @@ public final class SchemaReader {
         List<ConfigNode> elements;
         if (node instanceof Sequence sequence) {
             elements = sequence.elements();
-        } else if (node instanceof Scalar && scalars) {
+        } else if (type.single() && (scalars ? node instanceof Scalar : node instanceof Mapping)) {
             elements = List.of(node);
         } else {
             problems.add(node.origin(), path, "expected a list of " + type.label() + " [ … ], not " + node.label());

@@ -16,11 +16,17 @@ public sealed interface ValueType<T> {
     String label();
 
     /**
-     * A list. A list with one scalar may be written without brackets.
+     * A list.
      *
      * @param label what the list contains, in the plural
+     * @param single whether one element may be written without brackets
      */
-    record ListType<T>(String label, ValueType<T> element) implements ValueType<List<T>> {}
+    record ListType<T>(String label, ValueType<T> element, boolean single) implements ValueType<List<T>> {
+        /** Only a scalar may be written without brackets. */
+        public ListType(String label, ValueType<T> element) {
+            this(label, element, element instanceof ScalarType<?>);
+        }
+    }
 
     /**
      * An object with a fixed set of keys.

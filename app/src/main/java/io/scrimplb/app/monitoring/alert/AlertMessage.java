@@ -9,32 +9,44 @@ import java.util.Optional;
  *
  * @param began when it was first seen
  * @param ended empty if it goes on
- * @param maintenance whether it ended only because an operator announced maintenance
+ * @param outcome why it ended
  */
-record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, boolean maintenance) {
+record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Outcome outcome) {
+    enum Outcome {
+        SOLVED,
+        /** An operator has announced maintenance. */
+        MAINTENANCE,
+        /** The member that reported it is away. */
+        UNKNOWN
+    }
+
     AlertMessage(Finding finding, Instant began, Optional<Instant> ended) {
-        this(finding, began, ended, false);
+        this(finding, began, ended, Outcome.SOLVED);
     }
 
     /** The same end, because of maintenance. */
     AlertMessage byMaintenance() {
-        return new AlertMessage(finding, began, ended, true);
+        return new AlertMessage(finding, began, ended, Outcome.MAINTENANCE);
     }
 
     /** What happened, in a few words. */
     String title() {
-        return maintenance
-                ? finding.object() + " is in maintenance"
-                : (ended.isPresent() ? "Solved: " : "") + finding.summary();
+        return switch (outcome) {
+            case SOLVED -> (ended.isPresent() ? "Solved: " : "") + finding.summary();
+            case MAINTENANCE -> finding.object() + " is in maintenance";
+            case UNKNOWN -> "No longer watched: " + finding.summary();
+        };
     }
 
     /** One sentence for people. */
     String text() {
-        if (maintenance) {
-            return title() + " now. If it is still in trouble after that, you hear of it again";
-        }
-        return ended.isPresent() || finding.message().isEmpty()
-                ? title()
-                : Problem.sentence(finding.summary(), finding.message());
+        return switch (outcome) {
+            case SOLVED ->
+                ended.isPresent() || finding.message().isEmpty()
+                        ? title()
+                        : Problem.sentence(finding.summary(), finding.message());
+            case MAINTENANCE -> title() + " now. If it is still in trouble after that, you hear of it again";
+            case UNKNOWN -> title() + ". Only " + finding.reporter() + " can tell whether it is solved, and it is away";
+        };
     }
 }

@@ -108,7 +108,14 @@ public final class Alerts implements AutoCloseable {
 
     public void start() {
         topic.subscribe(
-                Runnable::run, (from, incidents) -> received.put(from.id(), new Received(incidents, clock.instant())));
+                Runnable::run,
+                (from, incidents) -> received.put(
+                        from.id(),
+                        new Received(
+                                incidents.stream()
+                                        .map(one -> one.from(Reporters.name(from)))
+                                        .toList(),
+                                clock.instant())));
         worker.every(
                 LONGEST_INTERVAL.dividedBy(EVALUATIONS),
                 this::pause,
@@ -138,15 +145,22 @@ public final class Alerts implements AutoCloseable {
         if (saved == null) {
             restore(view, now);
         }
+        Reporters reporters = Reporters.of(view, settled.get().members());
         List<Finding> found = problemIncidents.find(
-                view.self(), settled.get().problems(), ProblemIncidents.tenants(settled.get()), settings.after(), now);
+                view.self(),
+                settled.get().problems(),
+                ProblemIncidents.tenants(settled.get()),
+                reporters,
+                settings.after(),
+                now);
         detectionNanos = System.nanoTime() - start;
 
         updateQueues(settings, view.self().name());
         problems.set(queues.values().stream()
                 .flatMap(queue -> queue.problem().stream())
                 .toList());
-        for (AlertMessage due : table.update(view.self().id(), found, others(view, now), settings.after(), now)) {
+        for (AlertMessage due :
+                table.update(view.self().id(), found, others(view, now), reporters, settings.after(), now)) {
             boolean silenced = due.ended().isPresent() && isInMaintenance(due.finding(), now);
             AlertMessage message = silenced ? due.byMaintenance() : due;
             LOG.warn("{}", message.text());

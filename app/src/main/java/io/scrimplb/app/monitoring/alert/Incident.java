@@ -17,6 +17,12 @@ final class Incident {
     /** After the end, it is shared with the others for this long. */
     private static final Duration REMEMBERED = Duration.ofMinutes(5);
 
+    /** It stays open for so long while its reporter is away. Then it ends, but not as solved. */
+    static final Duration AWAY_LIMIT = Duration.ofMinutes(10);
+
+    /** A reporter that is back gets so long to find the problem again. */
+    static final Duration RETURN_GRACE = Duration.ofSeconds(15);
+
     private final String self;
     private Finding finding;
     private State state = State.NONE;
@@ -27,6 +33,7 @@ final class Incident {
     private Instant since = Instant.EPOCH;
     private Instant over = Instant.EPOCH;
     private Instant lastSeen = Instant.EPOCH;
+    private Instant reporterAway = Instant.EPOCH;
     private Instant ended = Instant.EPOCH;
 
     /** @param self id of this load balancer */
@@ -44,13 +51,20 @@ final class Incident {
      * @return what has to be reported
      */
     Optional<AlertMessage> update(
-            @Nullable Finding found, Map<String, SharedIncident> others, Duration after, Instant now) {
+            @Nullable Finding found,
+            Map<String, SharedIncident> others,
+            Reporters reporters,
+            Duration after,
+            Instant now) {
         seen = found != null;
         if (found != null) {
             finding = found;
         }
         if (seen || others.values().stream().anyMatch(SharedIncident::seen)) {
             lastSeen = now;
+            reporterAway = Instant.EPOCH;
+        } else if (reporters.isAway(finding)) {
+            reporterAway = now;
         }
         others.values().forEach(other -> merge(other, now));
         responsible = isFirst(others, Incident::isOpen);
@@ -67,8 +81,14 @@ final class Incident {
             state = State.TELLING;
             return Optional.of(new AlertMessage(finding, since, Optional.empty()));
         }
-        if (isOpen(state) && !now.isBefore(lastSeen.plus(after.dividedBy(2))) && isFirst(others, Incident::isOpen)) {
-            AlertMessage message = new AlertMessage(finding, since, Optional.of(now));
+        boolean unknown = now.isBefore(reporterAway.plus(RETURN_GRACE));
+        Duration wait = after.dividedBy(2).plus(unknown ? AWAY_LIMIT : Duration.ZERO);
+        if (isOpen(state) && !now.isBefore(lastSeen.plus(wait)) && isFirst(others, Incident::isOpen)) {
+            AlertMessage message = new AlertMessage(
+                    finding,
+                    since,
+                    Optional.of(now),
+                    unknown ? AlertMessage.Outcome.UNKNOWN : AlertMessage.Outcome.SOLVED);
             end(since, now);
             return Optional.of(message);
         }

@@ -25,6 +25,7 @@ final class IncidentTable {
             String self,
             List<Finding> found,
             Map<String, Map<String, SharedIncident>> others,
+            Reporters reporters,
             Duration after,
             Instant now) {
         Map<String, Finding> present = new HashMap<>();
@@ -40,9 +41,9 @@ final class IncidentTable {
             }
         }));
         List<AlertMessage> messages = new ArrayList<>();
-        incidents.forEach(
-                (key, incident) -> incident.update(present.get(key), remote.getOrDefault(key, Map.of()), after, now)
-                        .ifPresent(messages::add));
+        incidents.forEach((key, incident) -> incident.update(
+                        present.get(key), remote.getOrDefault(key, Map.of()), reporters, after, now)
+                .ifPresent(messages::add));
         incidents.values().removeIf(incident -> incident.isForgotten(now));
         return messages;
     }

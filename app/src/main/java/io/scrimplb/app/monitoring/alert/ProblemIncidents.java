@@ -74,7 +74,12 @@ final class ProblemIncidents {
      * @param after see {@link Incident#update}
      */
     List<Finding> find(
-            Member self, List<Problem> problems, Function<Subject, String> tenants, Duration after, Instant now) {
+            Member self,
+            List<Problem> problems,
+            Function<Subject, String> tenants,
+            Reporters reporters,
+            Duration after,
+            Instant now) {
         ended.removeIf(one -> now.isAfter(one.lastSeen().plus(QUOTA_PERIOD)));
         Map<String, List<Problem>> groups = new LinkedHashMap<>();
         problems.stream()
@@ -91,7 +96,8 @@ final class ProblemIncidents {
                     .with(group.stream()
                             .limit(MAX_MESSAGES)
                             .map(Problem::message)
-                            .collect(Collectors.joining(". ")));
+                            .collect(Collectors.joining(". ")))
+                    .from(reporters.backend(group.get(0)));
             Episode episode = open.get(finding.key());
             if (episode == null) {
                 episode = begin(finding, group.get(0).subject(), tenants, used, after, now);

@@ -40,6 +40,11 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
         TOLD
     }
 
+    /** See {@link Finding#from}. */
+    SharedIncident from(String member) {
+        return new SharedIncident(finding.from(member), state, seen, since, over);
+    }
+
     /** Writes a message: one JSON object a line. */
     static String write(Collection<SharedIncident> incidents) {
         StringBuilder message = new StringBuilder();
@@ -54,6 +59,9 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
             node.put("seen", incident.seen);
             node.put("since", incident.since.toString());
             node.put("over", incident.over.toString());
+            if (!incident.finding.reporter().isEmpty()) {
+                node.put("reporter", incident.finding.reporter());
+            }
             String line = node.toString();
             if (message.length() + line.length() < MAX_MESSAGE_CHARS) {
                 message.append(line).append('\n');
@@ -81,7 +89,8 @@ record SharedIncident(Finding finding, State state, boolean seen, Instant since,
                                 node.path("object").asText(),
                                 Problem.Severity.valueOf(node.path("severity").asText()),
                                 node.path("summary").asText(),
-                                "");
+                                "",
+                                node.path("reporter").asText());
                         incidents.put(
                                 finding.key(),
                                 new SharedIncident(

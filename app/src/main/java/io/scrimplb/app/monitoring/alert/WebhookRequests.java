@@ -54,7 +54,11 @@ final class WebhookRequests {
                 .header(
                         "Priority",
                         over || message.finding().severity() == Problem.Severity.WARNING ? "default" : "high")
-                .header("Tags", over ? "white_check_mark" : "rotating_light")
+                .header(
+                        "Tags",
+                        message.outcome() == AlertMessage.Outcome.UNKNOWN
+                                ? "grey_question"
+                                : over ? "white_check_mark" : "rotating_light")
                 .POST(BodyPublishers.ofString(message.text()))
                 .build();
     }

@@ -53,6 +53,7 @@ public final class OfflineChecks {
         findings.add(Diagnosis.ok(
                 "configuration",
                 loaded.file().map(file -> file + " can be used").orElse("no file; the defaults can be used")));
+        loaded.skipped().forEach(problem -> findings.add(Diagnosis.fault("configuration", problem.toString())));
         loaded.warnings().forEach(warning -> findings.add(Diagnosis.warning("configuration", warning)));
         loaded.config().backend().applicationDirectory().ifPresent(directory -> {
             ApplicationDirectory.Reading reading = directory.read();

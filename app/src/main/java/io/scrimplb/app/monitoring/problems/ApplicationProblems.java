@@ -71,9 +71,11 @@ final class ApplicationProblems {
         Subject subject = Subject.application(name);
         List<Problem> found = new ArrayList<>(listed);
         endpoints.stream()
-                .flatMap(one -> one.notes().stream().map(note -> one.endpoint().label() + " " + note))
+                .flatMap(one -> one.notes().stream()
+                        .map(note -> new Problem(subject, one.endpoint().label() + " " + note)
+                                .reportedBy(one.endpoint().member())))
                 .limit(MAX_NAMED)
-                .forEach(note -> found.add(new Problem(subject, note)));
+                .forEach(found::add);
         List<Judged> failing = endpoints.stream()
                 .filter(one -> !one.cause().isEmpty())
                 .limit(MAX_NAMED)
@@ -95,7 +97,8 @@ final class ApplicationProblems {
                 found.add(new Problem(subject, label + " " + one.cause())
                         .warning()
                         .called(Problem.DEGRADED + " " + label, name + " works without " + label)
-                        .blaming(one.endpoint().address()));
+                        .blaming(one.endpoint().address())
+                        .reportedBy(one.endpoint().member()));
             }
         } else if (!failing.isEmpty()) {
             found.add(down(

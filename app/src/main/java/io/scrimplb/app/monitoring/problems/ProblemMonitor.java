@@ -151,6 +151,12 @@ public final class ProblemMonitor {
         state.certificates()
                 .forEach(certificate -> ofCertificate(certificate, now).ifPresent(all::add));
 
+        if (all.stream()
+                .anyMatch(one ->
+                        one.subject().kind().equals("certificate") && one.severity() == Problem.Severity.ERROR)) {
+            // The headline is for the cause.
+            all.replaceAll(one -> one.state().equals(Problem.SELF_SIGNED) ? one.warning() : one);
+        }
         Quota quota = new Quota();
         ofMembers(state.members(), findings, quota);
         ofApplications(state, judged, endpoints, byApplication, now, quota);

@@ -159,6 +159,7 @@ public final class ReportedProblems implements MembershipEvents {
         return new Problem(new Subject("backend", name), trusted ? message : withoutMarkup(message))
                 .as(trusted ? there.severity() : Problem.Severity.WARNING)
                 .called("", usual ? summary : (trusted ? "" : "The tenant's backend ") + name + " reports a problem")
-                .apart();
+                .apart()
+                .reportedBy(member.handle());
     }
 }

@@ -6,6 +6,7 @@ import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.config.AuthSpec;
 import io.scrimplb.app.config.ConsoleConfig;
 import io.scrimplb.app.config.PlainHttp;
+import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Branch;
@@ -211,7 +212,10 @@ final class SpecDerivation {
                                         + " in the status"
                                 : "no certificate is configured, so clients get a self-signed one: set"
                                         + " tls-chain-location and tls-key-location, or acme, or put the port into"
-                                        + " plain-ports")));
+                                        + " plain-ports",
+                        null,
+                        problem -> problem.called(
+                                Problem.SELF_SIGNED + " " + listener, "There is no certificate for HTTPS yet"))));
         return List.of(material.fallback().get());
     }
 

@@ -25,7 +25,9 @@ import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
+import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.membership.Role;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -67,6 +69,7 @@ class AlertsTest {
     private final List<Problem> problems = new ArrayList<>();
     private final List<ApplicationStatus> ofTenants = new ArrayList<>();
     private final List<String> untroubled = new ArrayList<>();
+    private final List<MemberStatus> members = new ArrayList<>();
     private final List<Runnable> stops = new ArrayList<>();
 
     @TempDir
@@ -157,7 +160,7 @@ class AlertsTest {
         ApplicationStatus blog = new ApplicationStatus("blog", "http", List.of(), endpoints, null);
         List<ApplicationStatus> all = new ArrayList<>(ofTenants);
         all.add(blog);
-        return new AdminStatus("1", "lb", Duration.ZERO, true, 1, List.of(), all, List.of(), List.of(), own);
+        return new AdminStatus("1", "lb", Duration.ZERO, true, 1, members, all, List.of(), List.of(), own);
     }
 
     private Webhook webhook(Format format, String token) {
@@ -229,6 +232,46 @@ class AlertsTest {
         assertThat(next().title()).isEqualTo("lb-1 cannot save its state");
         untroubled.add("lb-0");
         assertThat(next().title()).isEqualTo("Solved: lb-0 cannot save its state");
+    }
+
+    @Test
+    void theProblemOfALoadBalancerIsNotSolvedByItsAbsence() {
+        recover();
+        problems.add(new Problem("configuration file", "has a typo"));
+        untroubled.add("lb-1");
+        start(2, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("The configuration file on lb-0 is not in force");
+        advanceUntil(() -> Files.exists(state.resolve("lb-1/cluster/alerts.jsonl")));
+        stops.remove(0).run();
+        network.leave("lb-0");
+        advance(Duration.ofSeconds(5));
+        clock.advance(Incident.AWAY_LIMIT);
+
+        assertThat(next().body())
+                .startsWith("No longer watched: The configuration file on lb-0")
+                .contains("the load balancer lb-0");
+    }
+
+    @Test
+    void theProblemOfABackendIsSolvedOnlyWhenItIsBackWithoutIt() {
+        recover();
+        members.add(backend("web1-a"));
+        problems.add(new Problem(new Subject("backend", "web1"), "has a typo").reportedBy("web1-a"));
+        start(1, webhook(Format.NTFY, null));
+        assertThat(next().title()).isEqualTo("web1 needs attention");
+        members.clear();
+        problems.clear();
+        advance(Duration.ofSeconds(20));
+        members.add(backend("web1-b"));
+        Instant back = clock.instant();
+
+        assertThat(next().title()).isEqualTo("Solved: web1 needs attention");
+        assertThat(clock.instant()).isAfter(back.plus(Incident.RETURN_GRACE).minusSeconds(1));
+    }
+
+    private static MemberStatus backend(String handle) {
+        return new MemberStatus(
+                handle, handle, "web1", Role.BACKEND, "10.0.0.7:9999", MemberStatus.Condition.CONFIRMED, false, null);
     }
 
     @Test

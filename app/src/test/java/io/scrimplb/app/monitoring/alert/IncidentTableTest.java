@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -38,7 +39,8 @@ class IncidentTableTest {
         void look() {
             Map<String, Map<String, SharedIncident>> others = new HashMap<>(notes);
             others.remove(id);
-            for (AlertMessage message : table.update(id, sees ? List.of(LOST) : List.of(), others, AFTER, now)) {
+            for (AlertMessage message : table.update(
+                    id, sees ? List.of(LOST) : List.of(), others, new Reporters(Map.of(), Set.of()), AFTER, now)) {
                 told.add(id + (message.ended().isPresent() ? " ended" : " began"));
                 if (!webhookIsAway) {
                     table.delivered(message);

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ProblemIncidentsTest {
     private static final Member SELF =
             new Member("a", "lb1", Role.LOAD_BALANCER, new InetSocketAddress("127.0.0.1", 9999));
+    private static final Reporters NOBODY = new Reporters(Map.of(), Set.of());
     private static final Duration AFTER = Duration.ofMinutes(1);
 
     private static final String OTHERS = "application (others of *.evil.test) has too many problems for an alert each";
@@ -38,9 +40,11 @@ class ProblemIncidentsTest {
                                     SELF,
                                     problems,
                                     subject -> subject.name().isEmpty() ? "" : "*.evil.test",
+                                    NOBODY,
                                     AFTER,
                                     now),
                             Map.of(),
+                            NOBODY,
                             AFTER,
                             now)
                     .forEach(message -> sent.add(message.title()));

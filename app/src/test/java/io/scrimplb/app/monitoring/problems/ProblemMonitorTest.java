@@ -127,6 +127,19 @@ final class ProblemMonitorTest {
     }
 
     @Test
+    void whatABackendReportsNamesItAsTheReporter() {
+        Member web = join("a", Claims.UNLIMITED, "192.168.1.10");
+        offer("blog", "a", 1, Map.of());
+        report(
+                web,
+                new Entry("application", "blog", "", false, "has a note"),
+                new Entry("application-config-dir", "blog", "", false, "has a typo"),
+                new Entry("state-dir", "", "", false, "is full"));
+
+        assertThat(judge().problems()).map(Problem::reporter).containsExactly("web1-a", "web1-a", "web1-a");
+    }
+
+    @Test
     void aNatIsNamedIfTheAddressesShowIt() {
         join("a", Claims.UNLIMITED, "203.0.113.7");
         offer("blog", "a", 1, Map.of(EndpointFact.EJECTED, now));
