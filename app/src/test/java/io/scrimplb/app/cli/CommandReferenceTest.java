@@ -35,7 +35,7 @@ class CommandReferenceTest {
             | a process on another machine | `--admin-address`, and a token in `SCRIMP_ADMIN_TOKEN` |
 
             The flags `--help`, `-c` (also `--config` and `-config-file`) and `--admin-address` are described only here. Without `-c`, a \
-            command reads the first of `./scrimp.json`, `./scrimp.yaml` and `/etc/scrimplb/scrimp.json`.
+            command reads the first of `scrimp.json`, `scrimp.yaml` and `scrimp.yml`, from the current directory or else from `/etc/scrimplb`.
             """;
 
     private static final Set<String> COMMON = Set.of("--help", "-config-file", "--admin-address");
