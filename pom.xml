@@ -605,7 +605,7 @@
       <id>mutation</id>
       <properties>
         <targetClasses>*.proxy.filter.*,*.membership.Claims,*.auth.AuthFilters,*.auth.AuthGuard,*.auth.BasicCredentials,*.auth.Login*,*.auth.PasswordFilter,*.auth.Forward*,*.config.ApplicationOwner,*.registry.Claim*,*.registry.ApplicationNames,*.registry.RouteAssignment,*.registry.TokenSharing</targetClasses>
-        <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*Owner*Test,*.RegistryTokenTest,*.RegistryTlsTest,*.RegistryRulesTest,*.RegistryRemovalTest,*.RegistryUdpTest</targetTests>
+        <targetTests>*.proxy.filter.*Test,*.FilterTest,*.RouteFilterTest,*.ConditionTest,*.RewriteAndRespondTest,*.MaintenanceTest,*.HttpsOnlyTest,*.ClientCertificateTest,*.ClaimsTest,*.ClaimOrderTest,*.PasswordTest,*.ForwardAuthTest,*.LoginRoutesTest,*Owner*Test,*.RegistryTokenTest,*.RegistryTlsTest,*.RegistryRulesTest,*.RegistryRemovalTest,*.RegistryUdpTest</targetTests>
       </properties>
       <build>
         <plugins>

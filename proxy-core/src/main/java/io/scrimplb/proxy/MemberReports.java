@@ -74,6 +74,19 @@ public final class MemberReports {
         });
     }
 
+    /** Whether an application has to be woken before it can take a request. */
+    public boolean hasSleepingApplication() {
+        CompiledSpec spec = current.get();
+        Set<String> sleeping = new HashSet<>();
+        spec.forEachEndpoint(endpoint -> {
+            if (endpoint.state().health().hold() == Hold.SLEEPING) {
+                sleeping.add(endpoint.key().upstream());
+            }
+        });
+        return sleeping.stream()
+                .anyMatch(name -> spec.upstream(name).endpoints().stream().noneMatch(Endpoint::fit));
+    }
+
     /** Forgets the reports of all other members. */
     public void retain(Set<String> members) {
         reports.keySet().retainAll(members);

@@ -7,9 +7,11 @@ import io.scrimplb.proxy.transport.DatagramSockets;
 import io.scrimplb.proxy.transport.DatagramState;
 import io.scrimplb.proxy.transport.InheritedSockets;
 import io.scrimplb.proxy.transport.ListenAddress;
+import io.scrimplb.proxy.transport.ListeningSockets;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.udp.UdpPort;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -59,6 +61,21 @@ public final class SocketHandover {
                 descriptors.put(address, sockets.descriptors());
             });
             return descriptors;
+        }
+    }
+
+    /**
+     * Leaves new TCP connections to the other proxy, after {@link #offer}. They wait in the kernel until that one accepts them.
+     *
+     * @param limit after which this proxy accepts connections again
+     */
+    public void leaveNewConnections(Duration limit) {
+        synchronized (lock) {
+            listeners.forEachOpen((address, port) -> {
+                if (port instanceof ListeningSockets sockets) {
+                    sockets.pause(limit);
+                }
+            });
         }
     }
 

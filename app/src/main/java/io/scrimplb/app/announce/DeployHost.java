@@ -59,12 +59,13 @@ record DeployHost(
 
     @Override
     public void hold(Map<String, HoldMode> modes, Set<String> failedToStart) {
-        announcer
-                .checks()
-                .hold(modes.entrySet().stream()
-                        .filter(mode -> mode.getValue().holds())
-                        .map(Map.Entry::getKey)
-                        .collect(Collectors.toSet()));
+        Set<String> held = modes.entrySet().stream()
+                .filter(mode -> mode.getValue().holds())
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+        announcer.checks().hold(held);
+        // After a failed start, a missing socket may be the reason.
+        local.hold(held.stream().filter(name -> !failedToStart.contains(name)).collect(Collectors.toSet()));
         ConditionReports conditions = announcer.drains().reports();
         // A socket that was missing a second ago must not count against an application that is released now.
         conditions.failing(local.failing());

@@ -32,6 +32,7 @@ public final class LocalApplications implements Feature {
     private final Optional<Path> state;
 
     private volatile @Nullable LocalPorts ports;
+    private volatile Set<String> held = Set.of();
     private boolean closed;
 
     /**
@@ -70,10 +71,15 @@ public final class LocalApplications implements Feature {
             return Map.of();
         }
         if (running == null) {
-            running = new LocalPorts(admission, onlyLoopback, state);
+            running = new LocalPorts(admission, onlyLoopback, state, name -> held.contains(name));
             ports = running;
         }
         return running.serve(targets);
+    }
+
+    /** Sets the names of the applications that are stopped on purpose, or are just starting. A missing socket is no problem of theirs. */
+    public void hold(Set<String> applications) {
+        held = Set.copyOf(applications);
     }
 
     /** The open ports. Some may be about to close. Takes no lock. */

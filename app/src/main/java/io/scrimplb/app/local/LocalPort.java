@@ -22,6 +22,7 @@ import java.nio.channels.ServerSocketChannel;
 import java.util.Optional;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** The port of one local application. Opening and closing never wait for its loop, which may hang on a disk. Thread-safe. */
 final class LocalPort {
@@ -39,6 +40,7 @@ final class LocalPort {
     private final LocalServer server;
     private final EventLoop loop;
     private final Gate gate;
+    private final BooleanSupplier held;
     private final InetSocketAddress address;
     private final ApplicationProblem ofPaths;
 
@@ -52,13 +54,20 @@ final class LocalPort {
     private boolean paused;
     private volatile boolean failing;
 
-    LocalPort(String application, LocalServer server, EventLoop loop, Gate gate, boolean onlyLoopback)
+    LocalPort(
+            String application,
+            LocalServer server,
+            EventLoop loop,
+            Gate gate,
+            boolean onlyLoopback,
+            BooleanSupplier held)
             throws IOException {
+        this.held = held;
         this.application = application;
         this.server = server;
         this.loop = loop;
         this.gate = gate;
-        this.ofPaths = new ApplicationProblem(application);
+        this.ofPaths = new ApplicationProblem(application, held);
         try {
             placeholder.bind(onlyLoopback ? new InetSocketAddress("127.0.0.1", 0) : new InetSocketAddress(0));
             this.address = (InetSocketAddress) placeholder.getLocalSocketAddress();
@@ -124,7 +133,8 @@ final class LocalPort {
     private void check() {
         Optional<String> fault = server.checkPaths();
         fault.ifPresentOrElse(ofPaths::set, ofPaths::clear);
-        failing = fault.isPresent() || server.isFailing();
+        // What is missing during a hold must not count against the application until the next check.
+        failing = !held.getAsBoolean() && (fault.isPresent() || server.isFailing());
         pauseIfStopped();
     }
 

@@ -28,6 +28,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -50,6 +52,7 @@ final class LocalPorts {
 
     private final Gate gate;
     private final boolean onlyLoopback;
+    private final Predicate<String> isHeld;
     private final TemporaryFiles temporary;
     private final FileCache cache = new FileCache();
     private final List<EventLoop> fileLoops = new ArrayList<>();
@@ -60,7 +63,12 @@ final class LocalPorts {
 
     private @Nullable EventLoops socketLoop;
 
-    LocalPorts(LocalApplications.Admission admission, boolean onlyLoopback, Optional<Path> state) {
+    LocalPorts(
+            LocalApplications.Admission admission,
+            boolean onlyLoopback,
+            Optional<Path> state,
+            Predicate<String> isHeld) {
+        this.isHeld = isHeld;
         this.gate = new Gate(admission, Gate.MAX_CONNECTIONS);
         this.onlyLoopback = onlyLoopback;
         this.temporary = new TemporaryFiles(state);
@@ -81,9 +89,10 @@ final class LocalPorts {
     }
 
     private LocalPort listen(Served served) {
+        BooleanSupplier held = () -> isHeld.test(served.name());
         LocalServer server;
         if (served.target() instanceof LocalTarget.Directory directory) {
-            server = new FileServer(served.name(), directory, temporary, cache);
+            server = new FileServer(served.name(), directory, temporary, cache, held);
         } else {
             if (socketLoop == null) {
                 socketLoop = EventLoops.single(SocketApi.NIO);
@@ -91,10 +100,11 @@ final class LocalPorts {
             server = new SocketRelay(
                     served.name(),
                     (LocalTarget.UnixSocket) served.target(),
-                    socketLoop.loops().get(0));
+                    socketLoop.loops().get(0),
+                    held);
         }
         try {
-            LocalPort port = new LocalPort(served.name(), server, fileLoop(), gate, onlyLoopback);
+            LocalPort port = new LocalPort(served.name(), server, fileLoop(), gate, onlyLoopback, held);
             open.put(port.number(), port);
             return port;
         } catch (IOException e) {

@@ -19,6 +19,7 @@ import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
 import java.nio.channels.SocketChannel;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * Connects each connection to the Unix socket of an application, and copies the bytes, whatever their protocol is. It connects on the loop of
@@ -31,10 +32,10 @@ final class SocketRelay implements LocalServer {
     private final ApplicationProblem problem;
     private boolean stopped;
 
-    SocketRelay(String application, LocalTarget.UnixSocket socket, Loop forwarding) {
+    SocketRelay(String application, LocalTarget.UnixSocket socket, Loop forwarding, BooleanSupplier held) {
         this.socket = socket;
         this.forwarding = forwarding;
-        this.problem = new ApplicationProblem(application);
+        this.problem = new ApplicationProblem(application, held);
     }
 
     @Override

@@ -296,6 +296,7 @@ public final class LoadBalancerProcess implements ReplaceableProcess {
 
     @Override
     public void release() {
+        running.leaveSleepersToNext();
         running.release();
         // The watchdog must not wait for the threads that have ended.
         var unused = signals.continueWith(running);

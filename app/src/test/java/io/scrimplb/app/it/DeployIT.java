@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -284,7 +285,8 @@ class DeployIT {
         balancer.kill();
         backend.awaitExit();
         balancer.awaitExit();
-        launch("lb", balancerFile).start().awaitLog("load balancer ready");
+        Scrimp restarted = launch("lb", balancerFile).start();
+        restarted.awaitLog("load balancer ready");
         Scrimp again = backendLaunch.start();
         again.awaitLog("wiki is not running");
         Waiting.until(
@@ -293,6 +295,30 @@ class DeployIT {
         awaitAsleep(admin, commands, 3);
         wake(wiki);
         assertThat(commands).startsWith("stop", "start", "stop", "start");
+
+        awaitAsleep(admin, commands, 5);
+        aRequestDuringAReplacementWakesIt(wiki, restarted, balancerFile);
+    }
+
+    private void aRequestDuringAReplacementWakesIt(Hosted application, Scrimp before, Path file) throws Exception {
+        rig.scrimp("lb", "--replace", "-c", file.toString())
+                .environment("STATE_DIRECTORY", file + ".state")
+                .start();
+        String paused = before.awaitLog("new connections wait for the new process");
+
+        String body =
+                HttpClientConnection.get(listen[0], application.host(), "/").body();
+
+        Duration handover = Duration.between(loggedAt(paused), loggedAt(before.awaitLog("has taken over")));
+        Figures.tell("new connections wait for the new process", handover);
+        // After 10 s the old process accepts connections again. A starved machine may take so long.
+        if (handover.toSeconds() < 8) {
+            assertThat(body).isEqualTo("awake");
+        }
+    }
+
+    private static Instant loggedAt(String line) {
+        return Instant.parse(line.substring(0, line.indexOf(' ')));
     }
 
     private void awaitAsleep(Admin admin, List<String> commands, int count) {

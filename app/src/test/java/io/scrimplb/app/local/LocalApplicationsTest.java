@@ -13,6 +13,7 @@ import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.membership.Application;
+import io.scrimplb.testing.CapturedLog;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.BindException;
@@ -50,6 +51,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Timeout(300)
 final class LocalApplicationsTest {
@@ -94,6 +97,38 @@ final class LocalApplicationsTest {
 
         assertThat(ask(second, "GET /").body()).isEqualTo("two");
         assertThat(second).isNotEqualTo(first);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aMissingSocketIsNoProblemUntilTheHoldEnds(boolean php) throws IOException {
+        Files.writeString(directory.resolve("index.php"), "");
+        LocalTarget target = php
+                ? new LocalTarget.Directory(
+                        directory,
+                        List.of("index.php"),
+                        Optional.empty(),
+                        false,
+                        Optional.of(UnixDomainSocketAddress.of(directory.resolve("s"))),
+                        AllowedDirs.ANY)
+                : socket();
+        try (CapturedLog log = new CapturedLog()) {
+            local.hold(Set.of("held"));
+            int port = local.serve(Map.of("held", target)).get("held");
+            if (php) {
+                assertThat(ask(port, "GET /").status()).isEqualTo(502);
+                assertThat(local.failing()).isEmpty();
+            } else {
+                await().atMost(PATIENCE).until(() -> !local.failing().isEmpty());
+            }
+            assertThat(local.problems()).isEmpty();
+            assertThat(log.lines("application held")).isEmpty();
+
+            local.hold(Set.of());
+
+            await().atMost(PATIENCE).until(() -> !log.lines("application held").isEmpty());
+            assertThat(local.problems()).hasSize(1);
+        }
     }
 
     @Test

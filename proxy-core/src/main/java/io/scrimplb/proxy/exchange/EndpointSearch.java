@@ -3,6 +3,7 @@ package io.scrimplb.proxy.exchange;
 import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointState;
+import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
@@ -209,6 +210,15 @@ public final class EndpointSearch {
         Upstream now = resources.context().snapshot().upstreams().get(before.name());
         if (now == null || !now.takesOverFrom(before)) {
             giveUp(LocalReply.NO_ENDPOINT);
+            return;
+        }
+        // A maintenance may have begun since the request passed the filters.
+        FilterChain filters = now.filters();
+        LocalReply closed = filters == null || filters == before.filters()
+                ? null
+                : filters.maintenanceReply(Objects.requireNonNullElse(exchange.forwardedClient(), client().inet()));
+        if (closed != null) {
+            exchange.reply(closed);
         } else if (attempt.recheck(now)) {
             upstream = now;
             next();

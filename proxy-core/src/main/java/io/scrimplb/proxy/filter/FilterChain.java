@@ -230,6 +230,16 @@ public final class FilterChain {
         return others == null ? !protection.isEmpty() : !others.protection.containsAll(protection);
     }
 
+    /** The reply to a client for whom the application is closed for maintenance; null if it is open. */
+    public @Nullable LocalReply maintenanceReply(InetAddress client) {
+        for (RequestFilter each : filters) {
+            if (each instanceof MaintenanceFilter maintenance) {
+                return maintenance.replyTo(client);
+            }
+        }
+        return null;
+    }
+
     /** Adds what the filters change in the header of a request of the proxy itself. Its path stays. */
     public void editRequest(RequestHead head, InetAddress client, HeaderEdits edits, RewrittenTarget target) {
         for (RequestFilter each : filters) {

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.TrustedNetworks;
+import java.net.InetAddress;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -45,8 +46,14 @@ final class MaintenanceFilter implements RequestFilter {
 
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
+        return replyTo(request.client());
+    }
+
+    /** Null if the client may use the application now. */
+    @Nullable
+    LocalReply replyTo(InetAddress client) {
         long leftMillis = endMillis - System.currentTimeMillis();
-        if (leftMillis <= 0 || allowed.contains(request.client())) {
+        if (leftMillis <= 0 || allowed.contains(client)) {
             return null;
         }
         long seconds = endMillis == Long.MAX_VALUE

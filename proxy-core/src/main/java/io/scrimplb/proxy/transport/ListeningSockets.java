@@ -13,6 +13,7 @@ import io.netty.channel.unix.UnixChannelOption;
 import io.scrimplb.proxy.endpoint.Endpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -292,6 +293,20 @@ public final class ListeningSockets implements BoundPort {
     @Override
     public void accept() {
         sockets.forEach(socket -> socket.channel().config().setAutoRead(true));
+    }
+
+    /** Lets new connections wait in the kernel for a time, or until {@link #accept}. Blocks, so it must not run on an event loop. */
+    public void pause(Duration time) {
+        for (Socket socket : sockets) {
+            Channel channel = socket.channel();
+            // From another thread, Netty would still accept one connection.
+            channel.eventLoop()
+                    .submit(() -> channel.config().setAutoRead(false))
+                    .awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+            var unused = channel.eventLoop()
+                    .schedule(
+                            () -> channel.config().setAutoRead(channel.isOpen()), time.toNanos(), TimeUnit.NANOSECONDS);
+        }
     }
 
     /**

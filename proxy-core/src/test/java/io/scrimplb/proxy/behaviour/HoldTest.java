@@ -22,6 +22,7 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HashKey;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
+import io.scrimplb.proxy.spec.MaintenanceSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.SplitSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -270,6 +271,25 @@ class HoldTest {
     }
 
     @Test
+    void aMaintenanceAlsoStopsTheRequestsThatWaitUnlessTheirClientIsAllowed() throws Exception {
+        proxy.start(SpecBuilder.webTo(a.address()).trusted("127.0.0.0/8"));
+        hold(a.address(), Hold.PAUSED);
+        RawClient visitor = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        RawClient operator = proxy.client().head("GET / HTTP/1.1", "Host: a.test", "X-Forwarded-For: 192.0.2.7");
+        until(() -> usage(a.address()).waiting() == 2);
+
+        proxy.swap(SpecBuilder.webTo(a.address())
+                .trusted("127.0.0.0/8")
+                .filters(new MaintenanceSpec("back at noon", Optional.empty(), List.of("192.0.2.0/24"))));
+        hold(a.address(), Hold.NONE);
+
+        assertThat(visitor.response().text()).contains("back at noon");
+        assertThat(operator.response().text()).isEqualTo("a");
+        assertThat(a.clientRequests()).isEqualTo(1);
+        assertThat(usage(a.address()).waiting()).isZero();
+    }
+
+    @Test
     void aStoppedEndpointIsHeldBeforeItsMemberHasReported() {
         EndpointSpec stopped = new EndpointSpec(
                 "web",
@@ -286,6 +306,20 @@ class HoldTest {
         proxy.start(SpecBuilder.web().upstream("app", BalancePolicy.ROUND_ROBIN, stopped));
 
         assertThat(facts(0)).containsExactly(EndpointFact.SLEEPING);
+    }
+
+    @Test
+    void anApplicationSleepsOnlyIfNoEndpointIsAwake() {
+        proxy.start(SpecBuilder.web()
+                .upstream("app", BalancePolicy.ROUND_ROBIN, endpoint(a.address()), endpoint(b.address())));
+        hold(a.address(), Hold.SLEEPING);
+        assertThat(proxy.server().members().hasSleepingApplication()).isFalse();
+
+        hold(b.address(), Hold.START_FAILED);
+        assertThat(proxy.server().members().hasSleepingApplication()).isTrue();
+
+        hold(a.address(), Hold.START_FAILED);
+        assertThat(proxy.server().members().hasSleepingApplication()).isFalse();
     }
 
     @Test

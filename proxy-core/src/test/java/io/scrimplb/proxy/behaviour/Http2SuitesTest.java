@@ -3,7 +3,11 @@ package io.scrimplb.proxy.behaviour;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.testing.Slow;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs the behaviour tests with HTTP/2 clients. Leaves out tests that have no meaning in HTTP/2 or an own version elsewhere. */
 class Http2SuitesTest {
@@ -14,12 +18,11 @@ class Http2SuitesTest {
             proxy.overHttp2();
         }
 
-        /** VersionPairsTest has these two. */
-        @Override
-        void anUploadArrivesWhole(Transport transport, int size, boolean chunked) {}
-
-        @Override
-        void aDownloadArrivesWhole(Transport transport, int size, boolean chunked) {}
+        /** VersionPairsTest has the default transport. */
+        static Stream<Arguments> sizes() {
+            return Stream.of(
+                    Arguments.of(Transport.IO_URING, 3 << 20, false), Arguments.of(Transport.IO_URING, 3 << 20, true));
+        }
 
         /** It counts the bytes of HTTP/1.1, and a reset stream drops what has not been sent yet. */
         @Override
@@ -156,9 +159,13 @@ class Http2SuitesTest {
         @Override
         void pipelinedRequestsBehindASlowOneAreNotReadWithoutBound(Transport transport) {}
 
-        /** VersionPairsTest has it. */
+        /** VersionPairsTest has the default transport. */
         @Override
-        void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) {}
+        @ParameterizedTest(name = "{0}, chunked {1}")
+        @CsvSource("IO_URING,true")
+        void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) throws Exception {
+            super.anEndpointThatStopsReadingStopsTheClient(transport, chunked);
+        }
 
         /** See Http2FlowTest for windows. */
         @Override

@@ -19,6 +19,7 @@ import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
+import java.util.function.BooleanSupplier;
 
 /** Serves the directory of one application. */
 public final class FileServer implements LocalServer {
@@ -40,12 +41,18 @@ public final class FileServer implements LocalServer {
     /** Uploads in progress whose header has a long line. */
     private int longUploads;
 
-    public FileServer(String application, LocalTarget.Directory settings, TemporaryFiles temporary, FileCache cache) {
+    /** @param held whether the application is stopped on purpose at the moment */
+    public FileServer(
+            String application,
+            LocalTarget.Directory settings,
+            TemporaryFiles temporary,
+            FileCache cache,
+            BooleanSupplier held) {
         this.cache = cache;
         this.settings = settings;
         this.temporary = temporary;
-        this.ofDisk = new ApplicationProblem(application);
-        this.php = settings.php().map(address -> new PhpServer(application, address, settings.allowed()));
+        this.ofDisk = new ApplicationProblem(application, held);
+        this.php = settings.php().map(address -> new PhpServer(application, address, settings.allowed(), held));
     }
 
     @Override

@@ -27,6 +27,7 @@ import java.net.SocketAddress;
 import java.net.UnixDomainSocketAddress;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -53,12 +54,12 @@ final class PhpServer {
 
     private boolean stopped;
 
-    PhpServer(String application, SocketAddress address, AllowedDirs allowed) {
+    PhpServer(String application, SocketAddress address, AllowedDirs allowed, BooleanSupplier held) {
         this.application = application;
         this.address = address;
         this.allowed = allowed;
         this.limiter = new LogLimiter(log, "messages from the scripts of application " + application);
-        this.problem = new ApplicationProblem(application);
+        this.problem = new ApplicationProblem(application, held);
     }
 
     /** Each request has a connection of its own. A kept one would occupy a PHP process, and might close just when a request is sent. */
@@ -109,7 +110,7 @@ final class PhpServer {
 
     /** Looks at the socket. After a failure it also tries to connect, because load balancers may send no requests here any more. */
     Optional<String> check() {
-        if (loop != null && problem().isPresent()) {
+        if (loop != null && (stopped || problem().isPresent())) {
             probe(loop);
         }
         return address instanceof UnixDomainSocketAddress socket
@@ -123,11 +124,13 @@ final class PhpServer {
             var unused = trial.addListener(done -> {
                         if (done.isSuccess()) {
                             reached();
+                        } else {
+                            unreachable(done.cause());
                         }
                     })
                     .addListener(ChannelFutureListener.CLOSE);
-        } catch (IOException ignored) {
-            // The problem is known already.
+        } catch (IOException e) {
+            unreachable(e);
         }
     }
 

@@ -6,6 +6,7 @@ import io.scrimplb.app.process.Subject;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,18 +16,22 @@ public final class ApplicationProblem {
     private static final Logger log = LoggerFactory.getLogger(ApplicationProblem.class);
 
     private final String application;
+    private final BooleanSupplier held;
     private final LogLimiter limiter;
 
     private volatile Optional<Problem> present = Optional.empty();
 
-    public ApplicationProblem(String application) {
+    /** @param held whether the application is stopped on purpose at the moment. No problem begins then */
+    public ApplicationProblem(String application, BooleanSupplier held) {
+        this.held = held;
         this.application = application;
         this.limiter = new LogLimiter(log, "problems of application " + application, 1, Duration.ofMinutes(1));
     }
 
     /** @param message continues "application NAME" */
     public void set(String message) {
-        if (present.filter(problem -> problem.message().equals(message)).isPresent()) {
+        if (held.getAsBoolean()
+                || present.filter(problem -> problem.message().equals(message)).isPresent()) {
             return;
         }
         present = Optional.of(new Problem(Subject.application(application), message, Instant.now()));

@@ -576,6 +576,19 @@ public final class LoadBalancer implements RunningRole {
     }
 
     /**
+     * Call it before {@link #release}, after which this load balancer can wake no application. If one sleeps, new connections wait for the
+     * next load balancer, at most as long as after a start. A request for such an application rarely comes on an open connection.
+     */
+    public void leaveSleepersToNext() {
+        if (proxy.members().hasSleepingApplication()) {
+            proxy.handover().leaveNewConnections(ClientGate.LONGEST);
+            log.info(
+                    "an application sleeps, so new connections wait for the new process, at most {} s",
+                    ClientGate.LONGEST.toSeconds());
+        }
+    }
+
+    /**
      * Leaves the cluster, and frees the ports and files that another process needs to start. Clients are served as before, with the
      * last routes, until {@link #drain} or {@link #close}.
      */
