@@ -119,7 +119,9 @@ final class LocalApplicationsTest {
                 assertThat(ask(port, "GET /").status()).isEqualTo(502);
                 assertThat(local.failing()).isEmpty();
             } else {
-                await().atMost(PATIENCE).until(() -> !local.failing().isEmpty());
+                await().atMost(PATIENCE)
+                        .untilAsserted(() -> assertThatThrownBy(() -> new Socket("127.0.0.1", port).close())
+                                .isInstanceOf(ConnectException.class));
             }
             assertThat(local.problems()).isEmpty();
             assertThat(log.lines("application held")).isEmpty();
