@@ -40,6 +40,16 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
             "-XX:C1MaxTrivialSize=12");
 
     /**
+     * Keeps compiled code at 14 MB. In time every method is called often enough to be compiled, and Java up to 19 drops unused code only
+     * when its cache is nearly full. Here it begins when 40 % are free, so that the cache never fills. Later versions drop such code by
+     * themselves, and each time need a full collection for it.
+     */
+    private static final List<String> SWEEPING =
+            List.of("-XX:ReservedCodeCacheSize=24m", "-XX:StartAggressiveSweepingAt=40");
+
+    private static final int LAST_JAVA_WITH_SWEEPER = 19;
+
+    /**
      * Keeps each compilation of the optimizing compiler small. Forwarding consists of many short methods without long loops. With the JVM's
      * own settings they are compiled again and again as parts of their callers, which takes four times as long and three times the memory.
      * Until then they run in their slowest compiled form, and after each new kind of traffic again.
@@ -139,6 +149,9 @@ public record MemoryPlan(long heapBytes, long bufferBytes, long youngBytes, bool
                 "-XX:GuaranteedSafepointInterval=10000",
                 "-XX:-UsePerfData"));
         options.addAll(optimizing ? OPTIMIZING : QUICK);
+        if (!optimizing && Runtime.version().feature() <= LAST_JAVA_WITH_SWEEPER) {
+            options.addAll(SWEEPING);
+        }
         if (youngBytes > 0) {
             options.add("-Xmn" + youngBytes / MB + "m");
         }
