@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.ProxyContext;
 
 /**
@@ -8,14 +9,26 @@ import io.scrimplb.proxy.routing.ProxyContext;
  * <p>Chromium fails a request, and does not repeat it, if a GOAWAY arrives after it has chosen the connection and before it has opened
  * the stream. A browser in use is least likely to be there while it waits for its only response, so the GOAWAY goes ahead of such a
  * response. It is sent alone if the client is quiet, or if no such response comes in time.
+ *
+ * <p>Other clients of HTTP/2 get it at once. Some, such as that of Java 17, fail every request that a GOAWAY overtakes.
  */
 public final class GoAwayTiming {
+    private boolean identified;
+    private boolean browser = true;
     private boolean waiting;
     private long sinceNanos;
 
+    /** Tells by the first request whether the client is a browser. Without this call it counts as one. */
+    void identify(RequestHead head) {
+        if (!identified) {
+            identified = true;
+            browser = head.values("user-agent").stream().anyMatch(agent -> agent.startsWith("Mozilla/"));
+        }
+    }
+
     /** Whether to send it before the head of a response, given the number of open streams. */
-    public static boolean precedesResponse(int streams) {
-        return streams == 1;
+    public boolean precedesResponse(int streams) {
+        return browser && streams == 1;
     }
 
     /**
@@ -34,6 +47,6 @@ public final class GoAwayTiming {
             waiting = true;
             sinceNanos = nowNanos;
         }
-        return Math.max(idleNanos, nowNanos - sinceNanos) >= context.lastRequestNanos();
+        return !browser || Math.max(idleNanos, nowNanos - sinceNanos) >= context.lastRequestNanos();
     }
 }

@@ -316,7 +316,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     /** A stream is about to send the head of an application's response. */
     void answered() {
         usefulness++;
-        if (drains() && GoAwayTiming.precedesResponse(codec().connection().numActiveStreams())) {
+        if (drains() && timing.precedesResponse(codec().connection().numActiveStreams())) {
             beginShutdown();
         }
     }
@@ -326,6 +326,10 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         if (--usefulness < 0 && !snapshot().trusted(listener).contains(peer().inet())) {
             h2().abandoned().add(peer().inet(), h2().loop().now());
         }
+    }
+
+    GoAwayTiming timing() {
+        return timing;
     }
 
     ListenerHandle listener() {

@@ -83,6 +83,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
             return;
         }
         head.http2 = true;
+        connection.timing().identify(head);
         webSocketKey = requests.webSocketKey();
         // What follows an extended CONNECT is not a body.
         head.endsStream = endsStream || webSocketKey != null;

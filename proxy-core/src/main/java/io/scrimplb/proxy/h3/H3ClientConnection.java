@@ -264,7 +264,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     /** A stream is about to send the head of an application's response. */
     void answered() {
         usefulness++;
-        if (port.drains() && GoAwayTiming.precedesResponse(streams.size())) {
+        if (port.drains() && timing.precedesResponse(streams.size())) {
             goAway();
         }
     }

@@ -242,7 +242,10 @@ public final class Listeners {
         });
         unused.values().forEach(DatagramState::discard);
         datagramsHeld = false;
-        acceptIfAllowed();
+        // TCP connections that were left to a successor go on waiting for one.
+        if (accepting()) {
+            all().filter(open -> open.address().udp()).forEach(open -> open.sockets.accept());
+        }
     }
 
     /**

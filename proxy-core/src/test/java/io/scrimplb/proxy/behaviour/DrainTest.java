@@ -134,11 +134,11 @@ class DrainTest {
     }
 
     @Test
-    void aClientOfHttp2IsAskedToLeaveWhileItWaitsForAResponse() throws Exception {
+    void aBrowserIsAskedToLeaveWhileItWaitsForAResponse() throws Exception {
         proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         H2Client kept = proxy.with(H2Client.connect(address));
-        assertThat(kept.fetch("a.test", "/").text()).isEqualTo("done");
+        assertThat(kept.fetch("a.test", "/", "user-agent: Mozilla/5.0").text()).isEqualTo("done");
 
         CompletableFuture<Boolean> drained = drainWithoutHurry();
         awaitRefused(address);
@@ -154,10 +154,24 @@ class DrainTest {
     }
 
     @Test
-    void aClientOfHttp2IsAskedToLeaveAfterAWhileEvenIfItGetsNoResponse() throws Exception {
+    void anotherClientOfHttp2IsAskedToLeaveBeforeItsNextRequest() throws Exception {
+        proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
+        H2Client kept = proxy.with(H2Client.connect(proxy.web()));
+        assertThat(kept.fetch("a.test", "/", "user-agent: Java-http-client/17").text())
+                .isEqualTo("done");
+
+        CompletableFuture<Boolean> drained = drainWithoutHurry();
+
+        assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
+        kept.close();
+        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void aBrowserIsAskedToLeaveAfterAWhileEvenIfItGetsNoResponse() throws Exception {
         proxy.drainPatience(Duration.ofMillis(100)).start(SpecBuilder.webTo(endpoint.address()));
         H2Client waiting = proxy.with(H2Client.connect(proxy.web()));
-        int stream = waiting.get("a.test", "/slow");
+        int stream = waiting.get("a.test", "/slow", "user-agent: Mozilla/5.0");
         await().until(() -> endpoint.requests() == 1);
 
         CompletableFuture<Boolean> drained = drainWithoutHurry();

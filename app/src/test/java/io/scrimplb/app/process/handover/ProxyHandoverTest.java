@@ -28,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -157,6 +158,8 @@ class ProxyHandoverTest {
         ProxyEngine next = successor(before, 2);
 
         before.handover().leaveNewConnections(Duration.ofHours(1));
+        // As after a failed replacement, when the second proxy starts in the same process.
+        before.handover().takeOver(Map.of());
 
         try (Socket client = new Socket(address.getAddress(), address.getPort())) {
             client.setSoTimeout(300);

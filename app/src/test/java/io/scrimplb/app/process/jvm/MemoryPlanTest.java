@@ -39,6 +39,19 @@ class MemoryPlanTest {
     }
 
     @Test
+    void onlyTheQuickCompilerOfAJavaWithASweeperGetsASmallCodeCache() {
+        String bound = "-XX:ReservedCodeCacheSize=24m";
+
+        assertThat(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(128 * MB), 0)
+                        .options()
+                        .contains(bound))
+                .isEqualTo(Runtime.version().feature() < 20);
+        assertThat(MemoryPlan.of(Role.LOAD_BALANCER, OptionalLong.of(256 * MB), 0)
+                        .options())
+                .doesNotContain(bound);
+    }
+
+    @Test
     void aBackendNeedsTheSameEverywhere() {
         MemoryPlan small = MemoryPlan.of(Role.BACKEND, OptionalLong.empty(), 256 * MB);
 
