@@ -84,7 +84,7 @@ final class DirectoryApplications implements ApplicationSource {
             missing.remove(present.name());
             vanished.remove(present.name());
         }
-        missing.forEach((name, endpoints) -> vanished.put(name, new Vanished(endpoints, last.problems())));
+        missing.forEach((name, endpoints) -> vanished.put(name, new Vanished(endpoints, last.errors())));
         if (!missing.isEmpty()) {
             List<Vanished> fresh = missing.keySet().stream().map(vanished::get).toList();
             worker.after(GRACE, () -> waited(fresh, consumer));
@@ -99,7 +99,7 @@ final class DirectoryApplications implements ApplicationSource {
     }
 
     private void handOver(Consumer<Contents> consumer) {
-        vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.problems()));
+        vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.errors()));
         List<ApplicationConfig> applications = new ArrayList<>(last.applications());
         Map<String, String> lines = byFile(last.problems());
         Set<String> problems = new TreeSet<>(lines.values());

@@ -98,6 +98,13 @@ public final class ApplicationDirectory {
         public Reading(List<ApplicationConfig> applications, List<ConfigProblem> problems, List<String> warnings) {
             this(applications, problems, warnings, Map.of());
         }
+
+        /** The problems that may hide an application. */
+        public List<ConfigProblem> errors() {
+            return problems.stream()
+                    .filter(one -> !InlinedFiles.isMissingPage(one))
+                    .toList();
+        }
     }
 
     /**

@@ -28,8 +28,7 @@ final class ErrorPageSchema {
     private static final Pattern STATUSES = Pattern.compile("[45][0-9]{2}(-[45][0-9]{2})?");
 
     private static final ScalarType<String> STATUS = new ScalarType<>("status code or range", text -> {
-        if (STATUSES.matcher(text).matches()
-                && range(text).from() <= range(text).to()) {
+        if (isStatus(text)) {
             return text;
         }
         throw new BadValueException("must be the status of an error, such as 502, or a range such as 500-599, not "
@@ -56,6 +55,12 @@ final class ErrorPageSchema {
     static final Key<Map<String, String>> OWN_ERROR_PAGES = ERROR_PAGES.inherited();
 
     private ErrorPageSchema() {}
+
+    /** Whether a text is the status of an error, or a range of them. */
+    static boolean isStatus(String text) {
+        return STATUSES.matcher(text).matches()
+                && range(text).from() <= range(text).to();
+    }
 
     /** Whether a text is a page, and not the name of a file. */
     static boolean isPage(String text) {

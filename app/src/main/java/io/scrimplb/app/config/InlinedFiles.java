@@ -33,6 +33,8 @@ final class InlinedFiles {
     /** Limit for one file in a directory of applications, which can name the same file thousands of times. */
     private static final int MAX_CHARS_OF_DIRECTORY_FILE = WireLimits.MESSAGE_BYTES;
 
+    private static final String WITHOUT_PAGE = "; until then, clients get the default page";
+
     private enum Kind {
         PAGE("page", "an HTML file of at most 60 kB", "is not HTML, which begins with <"),
         AUTHORITIES("authority", "a PEM file with its certificate", "has no certificate in PEM format");
@@ -97,6 +99,11 @@ final class InlinedFiles {
         return missingPages.list();
     }
 
+    /** Whether it is one of {@link #missingPages}. */
+    static boolean isMissingPage(ConfigProblem problem) {
+        return problem.message().endsWith(WITHOUT_PAGE);
+    }
+
     ConfigNode apply(ConfigNode document) {
         return apply(document, "", "");
     }
@@ -129,7 +136,10 @@ final class InlinedFiles {
         if (AuthSchema.AUTH.matches(parent) && AuthSchema.CLIENT_CA.matches(key)) {
             return Optional.of(Kind.AUTHORITIES);
         }
-        return ErrorPageSchema.ERROR_PAGES.matches(parent) ? Optional.of(Kind.PAGE) : Optional.empty();
+        // Another key may be one that protects and is indented too far. It must stay, so that the schema refuses it.
+        return ErrorPageSchema.ERROR_PAGES.matches(parent) && ErrorPageSchema.isStatus(key)
+                ? Optional.of(Kind.PAGE)
+                : Optional.empty();
     }
 
     /** Empty for a page that is left out. */
@@ -149,7 +159,7 @@ final class InlinedFiles {
             return Optional.of(Scalar.of(written.origin(), content));
         } catch (BadValueException bad) {
             if (kind == Kind.PAGE) {
-                missingPages.add(written.origin(), path, bad.reason() + "; until then, clients get the default page");
+                missingPages.add(written.origin(), path, bad.reason() + WITHOUT_PAGE);
                 return Optional.empty();
             }
             problems.add(written.origin(), path, bad.reason());

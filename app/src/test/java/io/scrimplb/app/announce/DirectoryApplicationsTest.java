@@ -8,12 +8,15 @@ import io.scrimplb.app.config.ApplicationFlag;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.ValueOrigin;
 import io.scrimplb.app.process.ManualWorker;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class DirectoryApplicationsTest {
     private static final ApplicationConfig ADMIN =
@@ -46,6 +49,19 @@ final class DirectoryApplicationsTest {
     void aDeletedFileRemovesItsApplicationAlsoBesideAnOldError() {
         read(List.of(BROKEN), ADMIN);
         read(List.of(BROKEN));
+        worker.advance(DirectoryApplications.GRACE);
+
+        assertThat(handed.get(handed.size() - 1)).isEmpty();
+    }
+
+    @Test
+    void aMissingPageKeepsNoRemovedApplication(@TempDir Path directory) throws IOException {
+        Files.writeString(directory.resolve("a.scrimp.yaml"), "{name: a, port: 1, error-pages: {502: down.html}}");
+        List<ConfigProblem> missing = new ApplicationDirectory(directory).read().problems();
+        assertThat(missing).hasSize(1);
+
+        read(List.of(), ADMIN);
+        read(missing);
         worker.advance(DirectoryApplications.GRACE);
 
         assertThat(handed.get(handed.size() - 1)).isEmpty();

@@ -107,6 +107,15 @@ final class ErrorPagesTest {
     }
 
     @Test
+    void aKeyThatHasSlippedUnderThePagesIsNoMissingPage() throws Exception {
+        String slipped = "{\"name\": \"a\", \"port\": 80, \"error-pages\": {\"domains\": \"intranet.test\"}}";
+        Files.writeString(directory.resolve("a.scrimp.json"), slipped);
+
+        assertThat(new ApplicationDirectory(directory).read().applications()).isEmpty();
+        assertThat(backend(slipped).problems()).first().asString().contains("status of an error");
+    }
+
+    @Test
     void aMissingPageOfTheConfigurationFileIsAProblemUntilAReloadFindsIt() throws Exception {
         Path page = directory.resolve("502.html");
         LoadedConfig loaded = backend(application(page)).load();

@@ -163,6 +163,19 @@ final class ContainerLabelsTest {
     }
 
     @Test
+    void oneConditionOfUnlessNeedsNoNumber() {
+        String allow = "scrimp.filters.0.allow=10.0.0.1";
+
+        assertThat(only(read(DOMAIN, allow, "scrimp.filters.0.unless.paths=/a,/b"))
+                        .options()
+                        .settings())
+                .contains("\"unless\":{\"paths\":[\"/a\",\"/b\"]}");
+        assertRefused(
+                read(DOMAIN, allow, "scrimp.filters.0.unless.methods=GET", "scrimp.filters.0.unless.0.paths=/a"),
+                "unknown key");
+    }
+
+    @Test
     void aContainerDoesNotGetAllHostsByMistake() {
         assertRefused(read("scrimp.domains="), "is empty");
         assertRefused(read("scrimp.port=80"), "scrimp.domains: is required");

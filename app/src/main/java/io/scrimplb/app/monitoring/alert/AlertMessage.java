@@ -14,6 +14,8 @@ import java.util.Optional;
 record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Outcome outcome) {
     enum Outcome {
         SOLVED,
+        /** Another problem has the same summary, such as the next mistake in a file. */
+        CHANGED,
         /** An operator has announced maintenance. */
         MAINTENANCE,
         /** The member that reported it is away. */
@@ -24,9 +26,9 @@ record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Out
         this(finding, began, ended, Outcome.SOLVED);
     }
 
-    /** The same end, because of maintenance. */
-    AlertMessage byMaintenance() {
-        return new AlertMessage(finding, began, ended, Outcome.MAINTENANCE);
+    /** The same end, for another reason. */
+    AlertMessage as(Outcome other) {
+        return new AlertMessage(finding, began, ended, other);
     }
 
     /** What happened, in a few words. */
@@ -34,6 +36,7 @@ record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Out
         return switch (outcome) {
             case SOLVED -> (ended.isPresent() ? "Solved: " : "") + finding.summary();
             case MAINTENANCE -> finding.object() + " is in maintenance";
+            case CHANGED -> "Changed: " + finding.summary();
             case UNKNOWN -> "No longer watched: " + finding.summary();
         };
     }
@@ -46,6 +49,7 @@ record AlertMessage(Finding finding, Instant began, Optional<Instant> ended, Out
                         ? title()
                         : Problem.sentence(finding.summary(), finding.message());
             case MAINTENANCE -> title() + " now. If it is still in trouble after that, you hear of it again";
+            case CHANGED -> title() + ". One cause is gone, but 'scrimp status' shows another";
             case UNKNOWN -> title() + ". Only " + finding.reporter() + " can tell whether it is solved, and it is away";
         };
     }

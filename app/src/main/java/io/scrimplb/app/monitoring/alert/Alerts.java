@@ -162,7 +162,7 @@ public final class Alerts implements AutoCloseable {
         for (AlertMessage due :
                 table.update(view.self().id(), found, others(view, now), reporters, settings.after(), now)) {
             boolean silenced = due.ended().isPresent() && isInMaintenance(due.finding(), now);
-            AlertMessage message = silenced ? due.byMaintenance() : due;
+            AlertMessage message = silenced ? due.as(AlertMessage.Outcome.MAINTENANCE) : due;
             LOG.warn("{}", message.text());
             queues.values().forEach(queue -> queue.add(message));
         }

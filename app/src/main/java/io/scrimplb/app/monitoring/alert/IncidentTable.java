@@ -43,9 +43,18 @@ final class IncidentTable {
         List<AlertMessage> messages = new ArrayList<>();
         incidents.forEach((key, incident) -> incident.update(
                         present.get(key), remote.getOrDefault(key, Map.of()), reporters, after, now)
+                .map(message -> goesOn(message, found) ? message.as(AlertMessage.Outcome.CHANGED) : message)
                 .ifPresent(messages::add));
         incidents.values().removeIf(incident -> incident.isForgotten(now));
         return messages;
+    }
+
+    /** Whether the summary of a solved incident is still true. */
+    private static boolean goesOn(AlertMessage message, List<Finding> found) {
+        return message.ended().isPresent()
+                && message.outcome() == AlertMessage.Outcome.SOLVED
+                && found.stream()
+                        .anyMatch(one -> one.summary().equals(message.finding().summary()));
     }
 
     /** The begin of each open incident for which this load balancer speaks. */

@@ -28,7 +28,7 @@ record Reporters(Map<String, String> backends, Set<String> present) {
                 Claims claims = member.claims();
                 // A tenant may take the name of another machine.
                 String name =
-                        "the backend " + (claims == null || claims.isOperator() ? member.host() : member.handle());
+                        "the backend " + (claims != null && claims.isOperator() ? member.host() : member.handle());
                 backends.put(member.handle(), name);
                 if (member.condition() == MemberStatus.Condition.CONFIRMED) {
                     present.add(name);

@@ -56,9 +56,10 @@ final class WebhookRequests {
                         over || message.finding().severity() == Problem.Severity.WARNING ? "default" : "high")
                 .header(
                         "Tags",
-                        message.outcome() == AlertMessage.Outcome.UNKNOWN
-                                ? "grey_question"
-                                : over ? "white_check_mark" : "rotating_light")
+                        switch (message.outcome()) {
+                            case UNKNOWN, CHANGED -> "grey_question";
+                            case SOLVED, MAINTENANCE -> over ? "white_check_mark" : "rotating_light";
+                        })
                 .POST(BodyPublishers.ofString(message.text()))
                 .build();
     }

@@ -27,6 +27,7 @@ import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.rollout.RolloutStatus;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.TestClock;
 import java.io.IOException;
@@ -271,7 +272,14 @@ class AlertsTest {
 
     private static MemberStatus backend(String handle) {
         return new MemberStatus(
-                handle, handle, "web1", Role.BACKEND, "10.0.0.7:9999", MemberStatus.Condition.CONFIRMED, false, null);
+                handle,
+                handle,
+                "web1",
+                Role.BACKEND,
+                "10.0.0.7:9999",
+                MemberStatus.Condition.CONFIRMED,
+                false,
+                Claims.UNLIMITED);
     }
 
     @Test

@@ -93,6 +93,25 @@ class ProblemIncidentsTest {
     }
 
     @Test
+    void aFileWithAnotherMistakeIsNotSolved() {
+        for (String mistake : List.of("line 1", "line 2")) {
+            last(
+                    70,
+                    List.of(new Problem("file", mistake)
+                            .called("", "A file is broken")
+                            .apart()));
+        }
+        last(40, List.of());
+
+        assertThat(sent)
+                .containsExactly(
+                        "A file is broken",
+                        "Changed: A file is broken",
+                        "A file is broken",
+                        "Solved: A file is broken");
+    }
+
+    @Test
     void shortProblemsAndRefusedStrangersAreSilentAndUseNoQuota() {
         last(50, applications("restarting", 100));
         last(600, List.of(new Problem("cluster", "refused a connection")));

@@ -2,11 +2,14 @@ package io.scrimplb.app.monitoring.problems;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.certificates.CertificateSource;
+import io.scrimplb.app.certificates.CertificateStatus;
 import io.scrimplb.app.config.SharedConfig;
 import io.scrimplb.app.config.SharedConfigReader;
 import io.scrimplb.app.monitoring.fleet.HighErrorRate;
 import io.scrimplb.app.monitoring.metrics.FakeTraffic;
 import io.scrimplb.app.process.Problem;
+import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.EndpointProblems;
 import io.scrimplb.app.routing.registry.ApplicationStatus;
 import io.scrimplb.app.routing.registry.EndpointStatus;
@@ -41,6 +44,8 @@ final class ProblemMonitorTest {
     private final List<MemberStatus> members = new ArrayList<>();
     private final List<ApplicationStatus> applications = new ArrayList<>();
     private final Map<String, String> causes = new HashMap<>();
+    private final List<CertificateStatus> certificates = new ArrayList<>();
+    private final List<Problem> listed = new ArrayList<>();
     private final Set<String> absent = new HashSet<>();
     private SharedConfig shared = SharedConfig.EMPTY;
     private Instant now = Instant.parse("2026-05-01T12:00:00Z");
@@ -81,7 +86,7 @@ final class ProblemMonitorTest {
     private ProblemMonitor.Result judge() {
         return monitor.judge(
                 new ProblemMonitor.State(
-                        members, List.copyOf(applications), List.of(), causes, List.of(), shared, absent),
+                        members, List.copyOf(applications), certificates, causes, listed, shared, absent),
                 now);
     }
 
@@ -124,6 +129,20 @@ final class ProblemMonitorTest {
         });
 
         assertThat(sentences()).singleElement().asString().startsWith("vpn is down: web1:1 cannot be reached");
+    }
+
+    @Test
+    void aMissingCertificateComesBeforeThePortThatLacksIt() {
+        listed.add(new Problem(new Subject("listener", "443"), "clients get a self-signed one", Instant.EPOCH)
+                .called(Problem.SELF_SIGNED + " 443", "There is no certificate"));
+        assertThat(judge().problems()).map(Problem::severity).containsExactly(Problem.Severity.ERROR);
+
+        certificates.add(
+                new CertificateStatus("a.test", CertificateSource.ACME, List.of(), null, null, "was refused", null));
+
+        assertThat(judge().problems())
+                .map(one -> one.severity() + " " + one.summary())
+                .containsExactly("ERROR The certificate a.test is missing", "WARNING There is no certificate");
     }
 
     @Test

@@ -233,6 +233,9 @@ class RegistryTlsTest {
         cluster.backend("web", http("blog", "a.test"));
         assertThat(listeners()).containsExactly("80 http to 443", "443 https");
         assertThat(cluster.problems()).singleElement().asString().contains("no certificate can be used yet");
+        assertThat(cluster.registry.problems())
+                .map(one -> one.state() + ": " + one.summary())
+                .containsExactly("self-signed: There is no certificate for HTTPS yet");
 
         encrypted();
         assertThat(cluster.registry.spec().tls().certificates())
