@@ -8,6 +8,7 @@ import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelInitializer;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -25,10 +26,12 @@ import io.netty.handler.codec.http3.Http3Headers;
 import io.netty.handler.codec.http3.Http3HeadersFrame;
 import io.netty.handler.codec.quic.BoringSSLContextOption;
 import io.netty.handler.codec.quic.QuicChannel;
+import io.netty.handler.codec.quic.QuicConnectionCloseEvent;
 import io.netty.handler.codec.quic.QuicSslContext;
 import io.netty.handler.codec.quic.QuicSslContextBuilder;
 import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamType;
+import io.netty.handler.codec.quic.QuicTransportError;
 import io.netty.util.ReferenceCountUtil;
 import io.netty.util.concurrent.Future;
 import java.io.ByteArrayOutputStream;
@@ -51,6 +54,7 @@ public final class QuicPeer implements AutoCloseable {
     private final List<Long> goAways = new CopyOnWriteArrayList<>();
     private final Channel socket;
     private final Future<QuicChannel> connecting;
+    private volatile boolean violation;
 
     /** Begins to connect. */
     public QuicPeer(InetSocketAddress proxy, String host, String... groups) throws InterruptedException {
@@ -81,7 +85,16 @@ public final class QuicPeer implements AutoCloseable {
             }
         };
         connecting = QuicChannel.newBootstrap(socket)
-                .handler(new Http3ClientConnectionHandler(control, null, null, null, true))
+                .handler(new ChannelInitializer<QuicChannel>() {
+                    @Override
+                    protected void initChannel(QuicChannel connection) {
+                        connection
+                                .pipeline()
+                                .addLast(
+                                        new Closing(),
+                                        new Http3ClientConnectionHandler(control, null, null, null, true));
+                    }
+                })
                 .remoteAddress(proxy)
                 .connect();
     }
@@ -93,6 +106,11 @@ public final class QuicPeer implements AutoCloseable {
 
     public QuicChannel connection() throws Exception {
         return connecting.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    }
+
+    /** Whether the proxy's QUIC library has closed the connection with PROTOCOL_VIOLATION. */
+    public boolean wasClosedForViolation() {
+        return violation;
     }
 
     /** The IDs of the GOAWAY frames so far. */
@@ -143,6 +161,17 @@ public final class QuicPeer implements AutoCloseable {
         }
         socket.close().awaitUninterruptibly();
         loop.shutdownGracefully(0, 5, TimeUnit.SECONDS).awaitUninterruptibly();
+    }
+
+    private final class Closing extends ChannelInboundHandlerAdapter {
+        @Override
+        public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
+            if (event instanceof QuicConnectionCloseEvent close) {
+                violation =
+                        !close.isApplicationClose() && close.error() == QuicTransportError.PROTOCOL_VIOLATION.code();
+            }
+            ctx.fireUserEventTriggered(event);
+        }
     }
 
     /** A request and its response. */
