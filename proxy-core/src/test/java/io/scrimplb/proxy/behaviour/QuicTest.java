@@ -373,11 +373,12 @@ final class QuicTest {
             DatagramSocket moved = path.sender("127.0.0.1", true);
             path.route(number -> moved);
             long before = counters().bytesIn();
-            lasting.send(new byte[1]);
+            // Large enough for quiche to repeat its challenge if the client pauses.
+            lasting.send(new byte[1_000]);
             await().atMost(PATIENCE).until(() -> counters().bytesIn() > before);
         }
 
-        assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12]));
+        assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12_000]));
         assertThat(client.goAways()).as("before quiche runs out of paths").isNotEmpty();
     }
 
