@@ -321,7 +321,8 @@ public final class H1ClientConnection extends SweepableHandler {
             return;
         }
         watch.restart(h1.loop.now());
-        if (persistent && !mustClose()) {
+        // A response that began before the connection had to close has invited one more request.
+        if (persistent && (!mustClose() || (!inputEnded && h1.context.lastRequestNanos() > 0))) {
             phase = Phase.HEAD;
             stream.flush();
             advance();

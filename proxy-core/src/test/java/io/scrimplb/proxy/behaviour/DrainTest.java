@@ -36,15 +36,27 @@ class DrainTest {
 
     private final CountDownLatch answer = new CountDownLatch(1);
     private final HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
-        if (exchange.target().equals("/slow")) {
-            try {
-                answer.await(30, TimeUnit.SECONDS);
-            } catch (InterruptedException e) {
-                throw new IOException(e);
+        switch (exchange.target()) {
+            case "/slow" -> {
+                awaitAnswer();
+                exchange.send(200, "done");
             }
+            case "/halves" -> {
+                exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\ndo");
+                awaitAnswer();
+                exchange.raw("ne");
+            }
+            default -> exchange.send(200, "done");
         }
-        exchange.send(200, "done");
     }));
+
+    private void awaitAnswer() throws IOException {
+        try {
+            answer.await(30, TimeUnit.SECONDS);
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        }
+    }
 
     private CompletableFuture<Boolean> drain(Duration limit) {
         return CompletableFuture.supplyAsync(() -> proxy.server().drain(limit, true));
@@ -118,6 +130,23 @@ class DrainTest {
         RawResponse last = kept.get("a.test", "/");
         assertThat(last.text()).isEqualTo("done");
         assertThat(last.head().lists("Connection", "close")).isTrue();
+        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @Test
+    void aResponseThatBeganBeforeTheEndMayBeFollowedByOneMoreRequest() throws Exception {
+        proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
+        InetSocketAddress address = proxy.web();
+        RawClient kept = proxy.client();
+        kept.head("GET /halves HTTP/1.1", "Host: a.test");
+        assertThat(kept.responseHead().lists("Connection", "close")).isFalse();
+
+        CompletableFuture<Boolean> drained = drainWithoutHurry();
+        awaitRefused(address);
+        answer.countDown();
+
+        assertThat(kept.exactText(4)).isEqualTo("done");
+        assertThat(kept.get("a.test", "/").head().lists("Connection", "close")).isTrue();
         assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
     }
 
