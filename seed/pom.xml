@@ -72,6 +72,8 @@
               <skip>false</skip>
               <includes>
                 <include>io/scrimplb/testing/**</include>
+                <include>junit-platform.properties</include>
+                <include>META-INF/services/org.junit.*</include>
               </includes>
             </configuration>
           </execution>

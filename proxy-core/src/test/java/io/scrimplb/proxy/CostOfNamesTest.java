@@ -23,10 +23,8 @@ import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Memory and time that an announcement can cost. Backends choose the names and paths, and how many. */
-@Timeout(240)
 @Slow
 final class CostOfNamesTest {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();

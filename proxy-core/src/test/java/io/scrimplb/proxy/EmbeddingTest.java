@@ -26,11 +26,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Holds the page about embedding to its word: the examples work, and the API that it lists is closed. */
-@Timeout(120)
 class EmbeddingTest {
     private static final Path PAGE = Path.of("../app/docs/how-to/embedding.md");
     private static final Pattern EXAMPLE = Pattern.compile("```java\n(.*?)```", Pattern.DOTALL);

@@ -12,9 +12,7 @@ import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(180)
 class RequestWarmUpTest {
     @Test
     void allItsRequestsAreAnswered() throws Exception {

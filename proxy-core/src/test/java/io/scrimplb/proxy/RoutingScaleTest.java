@@ -20,13 +20,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Measures 10,000 applications with ten endpoints each. The limits are so generous that only an absurd result exceeds them on
  * any machine; see bench/README.md for measured figures. Prints each figure in one line, {@code FIGURE name: value}.
  */
-@Timeout(240)
 @Slow
 final class RoutingScaleTest {
     private static final TlsContextFactory NO_TLS = new TlsContextFactory(List.of(TlsLibrary.JDK));

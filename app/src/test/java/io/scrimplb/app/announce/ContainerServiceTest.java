@@ -15,11 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which containers sleep and wake, with a scripted engine. */
-@Timeout(120)
 class ContainerServiceTest {
     @TempDir
     Path directory;

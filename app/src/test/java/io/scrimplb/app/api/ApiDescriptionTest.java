@@ -13,9 +13,7 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(180)
 class ApiDescriptionTest {
     private static final Pattern ADDRESS = Pattern.compile("console +(http\\S+)");
 

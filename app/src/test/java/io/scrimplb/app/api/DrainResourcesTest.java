@@ -21,12 +21,10 @@ import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who can take applications out of service through the admin address. */
-@Timeout(30)
 class DrainResourcesTest {
     private static final String HOST = "Host: 127.0.0.1:9495";
 

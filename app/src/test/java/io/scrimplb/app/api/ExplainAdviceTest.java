@@ -17,9 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 final class ExplainAdviceTest {
     private static final ExplainAdvice.Lookup EXISTS = host -> new InetAddress[] {InetAddress.getLoopbackAddress()};
 

@@ -5,12 +5,10 @@ import static org.awaitility.Awaitility.await;
 
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
-@Timeout(30)
 final class LogLevelTest {
     private static final Logger KNOWN = LoggerFactory.getLogger("io.scrimplb.test.known");
     private static final Logger LIBRARY = LoggerFactory.getLogger("io.netty.test");

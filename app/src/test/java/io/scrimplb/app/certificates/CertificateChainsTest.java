@@ -7,9 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class CertificateChainsTest {
     private final TestCertificateAuthority root = TestCertificateAuthority.root("root");
     private final TestCertificateAuthority upper = root.intermediate("upper");

@@ -14,9 +14,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class CertificateRegistryTest {
     private final TestCertificateAuthority authority = TestCertificateAuthority.root("root");
     private final CertificateRegistry registry = new CertificateRegistry(Clock.systemUTC());

@@ -13,13 +13,11 @@ import java.security.PrivateKey;
 import java.security.interfaces.ECPrivateKey;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The key files were written by OpenSSL 3.0. */
-@Timeout(30)
 class PrivateKeysTest {
     static byte[] sample(String name) throws IOException {
         return Files.readAllBytes(Path.of("src", "test", "resources", "certificates", name));

@@ -39,11 +39,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scrimp add}, {@code remove} and {@code reload}, with a load balancer and a backend in this JVM. */
-@Timeout(600)
 class ApplicationCommandsTest {
     private static final Duration PATIENCE = Duration.ofSeconds(180);
     private static final String TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";

@@ -19,12 +19,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /** What {@code scrimp doctor} prints and returns. */
-@Timeout(60)
 class DoctorCommandTest {
     private final Map<String, String> environment = new HashMap<>();
     private final StringWriter out = new StringWriter();

@@ -29,10 +29,8 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** {@code scrimp drain} with the admin address of a backend, whose load balancer is played by the test. */
-@Timeout(60)
 class DrainCommandTest {
     private static final Member BACKEND = member("backend", Role.BACKEND);
     private static final Member LB = member("lb1", Role.LOAD_BALANCER);

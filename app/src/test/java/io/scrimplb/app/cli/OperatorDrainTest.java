@@ -30,10 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** {@code scrimp drain --backend} with the admin address of a load balancer that repeats recorded answers. */
-@Timeout(60)
 class OperatorDrainTest {
     private static final String ENDPOINTS = "{\"unanswered\":[%s],\"applications\":[{\"name\":\"blog\",\"endpoints\":["
             + "{\"member\":\"web-1-a1\",\"address\":\"10.0.0.7:8081\",%s},"

@@ -31,11 +31,9 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which process a command asks, and whom it believes. */
-@Timeout(60)
 class ProcessSearchTest {
 
     private static final int NOBODY = 65_534;

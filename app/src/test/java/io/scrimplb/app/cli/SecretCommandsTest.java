@@ -21,14 +21,12 @@ import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.InstanceOfAssertFactories;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** {@code scrimp secret} and {@code scrimp token create}, and that no command shows a secret. */
-@Timeout(60)
 class SecretCommandsTest {
     private static final ClusterSecret SECRET = ClusterSecret.generate();
 

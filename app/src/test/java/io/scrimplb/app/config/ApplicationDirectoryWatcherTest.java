@@ -20,13 +20,11 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Uses real files and the real clock. A change is reported within two seconds; the tests allow more for a busy machine.
  */
-@Timeout(60)
 class ApplicationDirectoryWatcherTest {
     private static final Duration PATIENCE = Duration.ofSeconds(15);
 

@@ -9,11 +9,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Where {@code auth.client-ca} is read, and what others learn of it. */
-@Timeout(60)
 final class ClientAuthoritiesTest {
     private static final TestCertificateAuthority STAFF = TestCertificateAuthority.root("staff");
     private static final String CERTIFICATE = TestCertificateAuthority.pem(STAFF.certificate());

@@ -19,11 +19,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Where error pages are read, how large they may be, and what parents in a tree learn of the settings of one application. */
-@Timeout(60)
 final class ErrorPagesTest {
 
     /** Nearly the limit, and three times as long in JSON. */

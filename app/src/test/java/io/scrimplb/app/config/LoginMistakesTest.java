@@ -7,11 +7,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What {@code scrimp validate} says about the usual mistakes with {@code auth} and {@code logins}. */
-@Timeout(60)
 final class LoginMistakesTest {
     private static final String LOGINS = """
             logins: [{name: gate, url: 'http://10.0.0.5/', domains: ['*.a.test']},

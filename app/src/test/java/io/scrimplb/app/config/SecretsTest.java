@@ -23,7 +23,6 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,7 +30,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Cluster secrets and join tokens: their sources and checks, and that no message shows them. */
-@Timeout(30)
 class SecretsTest {
     private static final ClusterSecret SECRET = ClusterSecret.generate();
     private static final ClusterSecret PREVIOUS = ClusterSecret.generate();

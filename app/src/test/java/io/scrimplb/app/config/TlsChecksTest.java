@@ -12,10 +12,8 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(30)
 class TlsChecksTest {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
 

@@ -27,12 +27,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(300)
 final class ContainerWatcherTest {
     private static final Duration PATIENCE = Duration.ofSeconds(100);
     private static final String BLOG = "scrimp.domains=blog.test";

@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -26,7 +25,6 @@ import org.junit.jupiter.api.io.TempDir;
  * with all its faults on: slow to look, one nonce in twenty refused. Its certificates live for a minute, so that a renewal is
  * due within the test.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class AcmeIT {
     private static final String HOST = "shop.test";

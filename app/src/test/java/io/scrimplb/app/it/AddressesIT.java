@@ -11,12 +11,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts that get their address late or another one, and a path on which not every packet arrives. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class AddressesIT {
     private static final int LISTEN = 8080;

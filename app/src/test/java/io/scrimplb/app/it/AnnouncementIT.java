@@ -12,12 +12,10 @@ import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers that announce an application with curl to one of two load balancers, as the page about it says. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class AnnouncementIT {
     private static final Path PAGE = Path.of("docs/how-to/announce-without-agent.md");

@@ -24,7 +24,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Announcements cannot fill the heap of a load balancer with the packaged options for 128m. {@code -Dscrimp.hostile.seconds=20} makes the
  * loads last longer.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class AnnouncementMemoryIT {
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("scrimp.hostile.seconds", 1));

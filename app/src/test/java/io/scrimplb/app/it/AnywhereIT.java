@@ -20,12 +20,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backends and children that are told nothing about tunnels, on public addresses. Their applications listen on 127.0.0.1. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class AnywhereIT {
     private static final String CLIENT = "127.0.0.77";

@@ -6,12 +6,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whoever may write an application's file may deploy an application, and see nothing else that the agent can read. */
-@Timeout(Rig.TEST_SECONDS)
 class ApplicationFilesIT {
     private static final String SECRET = "s3cret-of-the-agent";
 

@@ -9,12 +9,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Compression, timeouts and error pages with the real jar, from a backend's directory of applications. */
-@Timeout(Rig.TEST_SECONDS)
 class ApplicationSettingsIT {
 
     @RegisterExtension

@@ -16,12 +16,10 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Passwords and forward auth, with the program itself. */
-@Timeout(Rig.TEST_SECONDS)
 class AuthIT {
 
     private static final String PASSWORD = "hünter2";

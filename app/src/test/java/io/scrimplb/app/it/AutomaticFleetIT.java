@@ -21,7 +21,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -29,7 +28,6 @@ import org.junit.jupiter.api.io.TempDir;
  * All parts together, each on a host of its own: two name servers behind a virtual IP, three load balancers with orchestrators, PostgreSQL,
  * Prometheus and a client. The backends share a host.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class AutomaticFleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();

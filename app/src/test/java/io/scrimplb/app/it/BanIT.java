@@ -8,12 +8,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for bans, at two load balancers. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class BanIT {
     private static final String HOST = "blog.example.com";

@@ -22,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
  * The benchmark in its quick mode against nginx. A machine that builds is no place to measure, so this finds only what
  * is absurd: twice nginx's work.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class BenchmarkSmokeIT {
     private static final Path DIRECTORY =

@@ -22,12 +22,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bodies far bigger than the memory of the load balancer: they pass, and they wait where they must. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class BigBodiesIT {
     private static final long MEGABYTE = 1L << 20;

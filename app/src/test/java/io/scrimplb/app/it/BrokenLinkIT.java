@@ -17,11 +17,9 @@ import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Two load balancers and a backend with a join token, each in a network namespace, and one broken link at a time. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class BrokenLinkIT {
     private static final Duration HEALED = Duration.ofSeconds(5);

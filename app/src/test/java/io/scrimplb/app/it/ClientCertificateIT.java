@@ -8,12 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Client certificates with the real jar, made by openssl as the page about logins describes it, and shown by curl. */
-@Timeout(Rig.TEST_SECONDS)
 class ClientCertificateIT {
     private static final String REQUEST = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes ";
     private static final String ANNA = "--cert anna.pem --key anna.key";

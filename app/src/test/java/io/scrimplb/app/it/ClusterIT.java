@@ -15,12 +15,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers and four backends on four hosts, each a network namespace, and a real cut between them. */
-@Timeout(Rig.TEST_SECONDS)
 class ClusterIT {
     private static final Duration AGREED = Duration.ofSeconds(10);
 

@@ -8,12 +8,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for operators, on a fleet with faults that operators know. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class CommandsIT {
     /** Runs a command in a terminal, presses q once it shows a table, and tells whether the terminal is as before. */

@@ -8,12 +8,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the script of the example container stops. Scripts stand in for its two programs, to send a signal at the right moment. */
-@Timeout(Rig.TEST_SECONDS)
 class ContainerScriptIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -27,7 +26,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Planned changes on three hosts during steady traffic: none of them fails a request. Two hosts have a load balancer, two have
  * applications. Clients come from a fourth one.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class DayInTheLifeIT {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -21,12 +21,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Load balancers in this process get certificates from Pebble, which cannot reach any of their ports for clients. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class DnsChallengeIT {
     @RegisterExtension

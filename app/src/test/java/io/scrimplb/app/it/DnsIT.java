@@ -23,12 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Load balancers in this process, with dig, dnsperf and Knot. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class DnsIT {
     private static final String ZONE = "lb.example.com";

@@ -16,12 +16,10 @@ import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How a load balancer ends, and what it tells about itself while it runs. */
-@Timeout(Rig.TEST_SECONDS)
 class DrainIT {
     private static final Duration DRAIN = Duration.ofSeconds(30);
     private static final List<String> ACCESS_LOG_FIELDS = List.of(

@@ -10,12 +10,10 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backend processes that die, hang or leave while their applications, which live in this JVM, go on answering. */
-@Timeout(Rig.TEST_SECONDS)
 class FailureIT {
     private static final Duration KILLED = Duration.ofSeconds(3);
     private static final Duration HUNG = Duration.ofSeconds(10);

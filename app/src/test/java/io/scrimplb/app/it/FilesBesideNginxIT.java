@@ -15,12 +15,10 @@ import java.util.Map;
 import java.util.Random;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Asks {@code files} and nginx for the same directory. nginx is told to hide what {@code files} hides by default. */
-@Timeout(Rig.TEST_SECONDS)
 class FilesBesideNginxIT {
 
     private static final String NGINX = """

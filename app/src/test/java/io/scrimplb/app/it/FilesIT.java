@@ -46,12 +46,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Directories and Unix sockets, on a backend and on a load balancer. */
-@Timeout(Rig.TEST_SECONDS)
 class FilesIT {
 
     private static final int SLOW_DOWNLOADS = 1_000;

@@ -11,7 +11,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -19,7 +18,6 @@ import org.junit.jupiter.api.io.TempDir;
  * From an empty load balancer to an application on a machine behind NAT, with HTTPS and a password. The operator uses only the console
  * in Chromium, and pastes one command.
  */
-@Timeout(Rig.TEST_SECONDS)
 class FirstApplicationIT {
     private static final String VPS = "vps";
     private static final String CLIENT = "client";

@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of the first page, on two hosts, with no file anywhere. */
-@Timeout(Rig.TEST_SECONDS)
 class FirstRunIT {
     @RegisterExtension
     final Rig rig = new Rig();

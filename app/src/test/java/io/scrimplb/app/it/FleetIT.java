@@ -23,12 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers on one host. Only one of them can open the applications' port, and the other one is asked. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class FleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -21,12 +21,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The smallest heap: a load balancer closes idle connections and serves on. A process whose heap is full nevertheless ends. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class FullHeapIT {
     /** More than fit into the heap of the load balancer. */

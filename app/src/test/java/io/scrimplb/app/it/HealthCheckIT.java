@@ -15,12 +15,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two load balancers that divide the health checks, on one host. Only one of them can open the applications' port. */
-@Timeout(Rig.TEST_SECONDS)
 class HealthCheckIT {
     /** So many that each load balancer has some of them to check. */
     private static final int APPLICATIONS = 10;

@@ -36,7 +36,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** HTTP/3 with the jar and real clients. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class Http3IT {
     private static final String HOST = "web.test";

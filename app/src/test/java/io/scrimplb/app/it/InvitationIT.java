@@ -14,12 +14,10 @@ import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The life of a cluster that begins with {@code scrimp lb}, on public addresses. All applications listen on 127.0.0.1. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class InvitationIT {
     private static final int CLUSTER_PORT = 9999;

@@ -12,12 +12,10 @@ import java.util.TreeSet;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Other Java versions that happen to be on the machine run the same jar without a word of warning. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class JavaVersionsIT {
     private static final Path INSTALLED = Path.of("/usr/lib/jvm");

@@ -20,12 +20,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the holder of a join token cannot do: a load balancer, a backend with the secret and one with a token, a host each. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class JoinTokenIT {
     private static final int LISTEN = 8080;

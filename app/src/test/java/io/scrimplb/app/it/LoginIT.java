@@ -17,12 +17,10 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Logins in Chromium, with a real provider and the real oauth2-proxy. {@code app/src/test/oidc/install} installs these. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class LoginIT {
 

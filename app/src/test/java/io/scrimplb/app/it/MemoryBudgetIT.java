@@ -35,7 +35,6 @@ import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -45,7 +44,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Strangers flood a load balancer that has the packaged options for 128 MB. It keeps within its memory and serves another client. Each
  * flood opens its connections once. With {@code -Dscrimp.test.flood-seconds=20} it goes on replacing them.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class MemoryBudgetIT {
     private static final long MEMORY = Long.getLong("scrimp.test.flood-megabytes", 128) << 20;

@@ -15,12 +15,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What people get wrong: one line that says what, where and what to do, the right exit code, and the rest keeps working. */
-@Timeout(Rig.TEST_SECONDS)
 class MistakesIT {
     /** What a backend's patience with a seed cannot be less than: its searches take half a second each at the very least. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);

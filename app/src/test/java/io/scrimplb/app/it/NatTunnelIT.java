@@ -16,14 +16,12 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Backends that load balancers cannot reach. For a longer run: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class NatTunnelIT {
     private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", TestSize.of(10, 40)) * 1_000_000;

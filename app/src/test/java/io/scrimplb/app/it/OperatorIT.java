@@ -14,12 +14,10 @@ import java.time.Duration;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An operator takes endpoints out of service, closes an application and changes its settings, all by the API of one load balancer. */
-@Timeout(Rig.TEST_SECONDS)
 class OperatorIT {
     @RegisterExtension
     final Rig rig = new Rig();

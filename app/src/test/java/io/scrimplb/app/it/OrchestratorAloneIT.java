@@ -18,12 +18,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scrimp orchestrator} beside a load balancer that has no orchestrator, and a bad certificate. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class OrchestratorAloneIT {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

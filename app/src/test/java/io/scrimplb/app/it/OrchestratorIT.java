@@ -15,12 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An orchestrator scales the backends of an application, in a cluster with a secret and without a database. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class OrchestratorIT {
     @RegisterExtension

@@ -13,12 +13,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three orchestrators without a database, each on a host of its own. The machine that they order never comes. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class OrchestratorPartitionIT {
     private static final ObjectMapper JSON = new ObjectMapper();

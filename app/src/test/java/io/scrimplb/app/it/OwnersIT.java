@@ -16,12 +16,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two tenants offer an application called blog, and an operator sets a password header. */
-@Timeout(Rig.TEST_SECONDS)
 class OwnersIT {
     private static final String FILTERS =
             "\"filters\": [{\"headers\": {\"request\": {\"set\": {\"X-Password\": \"%s\"}}}}]";

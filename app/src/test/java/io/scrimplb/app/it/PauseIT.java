@@ -20,12 +20,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One of two load balancers stands still, while an operator changes the configuration at the other one. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class PauseIT {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);

@@ -20,7 +20,6 @@ import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,7 +27,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Three load balancers move to PostgreSQL, live through its failures, and move back. With {@code -Dscrimp.test.real-times=true} they
  * have the default time limits and get 1,000 changes at once, which takes some minutes.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class PostgresFleetIT {
     private static final boolean REAL_TIMES = Boolean.getBoolean("scrimp.test.real-times");

@@ -9,7 +9,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -17,7 +16,6 @@ import org.junit.jupiter.api.io.TempDir;
  * More applications than the embedded store takes, read with TLS, and what they cost. Try it with more by
  * {@code -Dscrimp.test.applications=10000}.
  */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class PostgresScaleIT {
     private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 1_100);

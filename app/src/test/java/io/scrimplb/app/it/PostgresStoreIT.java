@@ -36,12 +36,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The store in this process, against PostgreSQL: what its roles may do, and what people can do wrong with SQL. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class PostgresStoreIT {
     private static final DocumentKey OLD = DocumentKey.parse("static-backends/old");

@@ -22,12 +22,10 @@ import java.util.List;
 import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIServerName;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How applications are spoken with, from what stands in their files to their own sockets. */
-@Timeout(Rig.TEST_SECONDS)
 class ProtocolsIT {
     private static final TestCertificateAuthority PUBLIC = TestCertificateAuthority.root("public");
     private static final TestCertificateAuthority OWN = TestCertificateAuthority.root("own");

@@ -14,12 +14,10 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A load balancer and backends on hosts of their own that have only public addresses. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class PublicNetworkIT {
     private static final int LISTEN = 8080;

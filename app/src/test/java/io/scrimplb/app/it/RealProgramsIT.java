@@ -18,12 +18,10 @@ import org.gaul.s3proxy.auth.AuthenticationType;
 import org.gaul.s3proxy.blobstore.BlobStore;
 import org.gaul.s3proxy.nio2blob.TransientNio2BlobStore;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Clients and servers that people use, with the product between them. All are Debian packages; see {@code .ci/run}. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class RealProgramsIT {
     private static final int MEGABYTE = 1 << 20;

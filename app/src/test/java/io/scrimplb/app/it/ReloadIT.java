@@ -6,12 +6,10 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** HUP or USR1 reads the load balancer's file again; a mistake in it changes nothing. */
-@Timeout(Rig.TEST_SECONDS)
 class ReloadIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -19,12 +19,10 @@ import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The only agent and the only load balancer end and start again, while the application, which lives in this JVM, goes on. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class RestartIT {
     private static final int REQUESTS_PER_SECOND = TestSize.of(50, 200);

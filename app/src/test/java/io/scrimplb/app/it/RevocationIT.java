@@ -44,12 +44,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members in this process, on loopback, with a configured secret. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class RevocationIT {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -30,12 +30,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** New versions of applications come while requests flow. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class RolloutIT {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -10,12 +10,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The main job in separate processes: what a backend offers is routed soon after it says so. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class RoutedQuicklyIT {
     /** The goal is one second beyond the JVM's own start; a busy machine that builds something else gets this. */

@@ -18,12 +18,10 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Redirects, conditions and prefixes with real processes: from a file, an announcement through a tunnel, and the API. */
-@Timeout(Rig.TEST_SECONDS)
 class RulesIT {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -11,12 +11,10 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The second load balancer as its page describes it: the same command on two hosts, with no file anywhere. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class SecondBalancerIT {
     private static final ObjectMapper JSON = new ObjectMapper();

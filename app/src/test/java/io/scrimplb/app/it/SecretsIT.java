@@ -8,12 +8,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a running cluster says of its secret and tokens, however much it is asked to say. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class SecretsIT {
     /** Everything, but for one class of Netty's that tells with stack traces what the JVM lacks. */

@@ -12,12 +12,10 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Applications are stopped, updated and started again under load, some of it slow, and no request fails. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class ServerUpdateIT {
     private static final int REQUESTS_PER_SECOND = 100;

@@ -10,12 +10,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What operators do with curl at two load balancers, as the page about the shared configuration describes it. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class SharedConfigurationIT {
     private static final ObjectMapper JSON = new ObjectMapper();

@@ -33,12 +33,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Many clients that read nothing, and a load balancer with as little memory as the container image gives it. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class StalledClientsIT {
     private static final long MEMORY = 128L << 20;

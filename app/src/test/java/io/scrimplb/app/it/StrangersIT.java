@@ -21,12 +21,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Thousands of clients that do nothing, are slow or come in a flood: the memory stays bounded, and a polite client is served. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class StrangersIT {
     private static final int IDLE = TestSize.of(2_000, 10_000);

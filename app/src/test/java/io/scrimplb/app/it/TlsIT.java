@@ -24,12 +24,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates in files, as their user has them: at the usual ports, and replaced while clients come. */
-@Timeout(Rig.TEST_SECONDS)
 class TlsIT {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
 

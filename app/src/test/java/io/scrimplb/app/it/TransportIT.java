@@ -7,14 +7,12 @@ import io.scrimplb.testing.Slow;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How sockets are served, as the jar does it: the libraries it brings, and what it does without them. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class TransportIT {
     @RegisterExtension

@@ -33,11 +33,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a parent does with a child that cannot serve a request. Two proxies with fixed specs, so the parent never hears of it. */
-@Timeout(Rig.TEST_SECONDS)
 class TreeForwardingIT {
 
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();

@@ -25,12 +25,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Trees of load balancers on hosts of their own. Each level has its own secret. Children join with tokens, or with that secret. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class TreeNetworkIT {
 

@@ -15,12 +15,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The presets of {@code trusted-proxies}, with a load balancer in this process. */
-@Timeout(Rig.TEST_SECONDS)
 class TrustedProxiesIT {
     private static final String FRIEND = "203.0.113.5";
     private static final String EDGE = "173.245.48.1";

@@ -30,12 +30,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** UDP with the jar and real programs. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class UdpIT {
     private static final long MEMORY_BYTES = 128 << 20;

@@ -14,14 +14,12 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Two load balancers that answer DNS behind a virtual IP, and a client with Knot, each on a host of its own. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class VirtualIpIT {
     private static final String ZONE = "lb.example.com";

@@ -19,12 +19,10 @@ import java.util.Random;
 import java.util.stream.Stream;
 import javax.imageio.ImageIO;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Debian's WordPress with php-fpm and MariaDB. The load balancer is the only web server. */
-@Timeout(Rig.TEST_SECONDS)
 @Slow
 class WordPressIT {
 

@@ -14,11 +14,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-@Timeout(120)
 @EnabledOnOs(OS.LINUX)
 final class PortWatchTest {
     private final PortWatch<InetSocketAddress> watch =

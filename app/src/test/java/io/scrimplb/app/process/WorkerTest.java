@@ -15,9 +15,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 final class WorkerTest {
     private final String name = "test-" + UUID.randomUUID();
     private final Worker worker = Worker.named(name);

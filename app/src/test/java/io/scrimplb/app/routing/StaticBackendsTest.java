@@ -20,10 +20,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Host names of static applications while DNS answers change. */
-@Timeout(60)
 class StaticBackendsTest {
     private final Map<String, List<String>> dns = new ConcurrentHashMap<>();
     private final List<List<StaticApplication>> changes = new ArrayList<>();

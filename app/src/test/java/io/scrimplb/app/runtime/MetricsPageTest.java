@@ -58,10 +58,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(30)
 class MetricsPageTest {
     private static final long NOW = System.nanoTime();
     private static final List<Class<?>> NAMES = List.of(MetricNames.class, AppMetrics.class);

@@ -32,10 +32,8 @@ import org.jgroups.protocols.pbcast.GMS;
 import org.jgroups.protocols.pbcast.GMS.GmsHeader;
 import org.jgroups.util.ByteArrayDataOutputStream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Timeout;
 
 /** Base class: a cluster on the loopback interface in this process, closed after each test. */
-@Timeout(240)
 abstract class ClusterTest {
     /** Much longer than anything takes, because the machine may be busy. */
     static final Duration SOON = Duration.ofSeconds(60);

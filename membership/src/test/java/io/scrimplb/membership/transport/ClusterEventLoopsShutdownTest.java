@@ -7,9 +7,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class ClusterEventLoopsShutdownTest {
     @Test
     void aShutdownWhileTheLoopRunsTasksClosesItsChannels() throws Exception {

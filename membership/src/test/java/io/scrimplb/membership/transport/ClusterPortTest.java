@@ -14,9 +14,7 @@ import java.net.Socket;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 final class ClusterPortTest {
     /** Throws an OutOfMemoryError after each accepted connection. */
     private static final class OutOfMemory extends DefaultMaxMessagesRecvByteBufAllocator {

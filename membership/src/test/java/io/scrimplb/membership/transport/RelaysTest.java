@@ -29,10 +29,8 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Two load balancers that cannot connect to each other, and a backend with a join token that is their relay. */
-@Timeout(120)
 class RelaysTest {
     private static final Duration SOON = Duration.ofSeconds(30);
     private static final byte[] MESSAGE = "nobody else may read this".getBytes(StandardCharsets.US_ASCII);

@@ -24,11 +24,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Endpoints that the operator takes out of service. */
-@Timeout(60)
 class AdminStateTest {
     private static final Duration SHORT = Duration.ofMillis(50);
 

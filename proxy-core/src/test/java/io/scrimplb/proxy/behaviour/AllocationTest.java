@@ -16,11 +16,9 @@ import java.util.Arrays;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** How much garbage a request on existing connections creates. */
-@Timeout(240)
 @Slow
 class AllocationTest {
     private static final int WARM_UP = 5_000;

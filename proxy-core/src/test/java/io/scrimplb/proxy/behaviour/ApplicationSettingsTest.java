@@ -18,13 +18,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Timeouts, error pages and plain routes hold for their application, and for no other. */
-@Timeout(120)
 class ApplicationSettingsTest {
 
     private static final Duration SHORT = Duration.ofMillis(100);

@@ -13,11 +13,9 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Which endpoint of an application gets a request. With one event loop, so that the order is always the same. */
-@Timeout(60)
 class BalancingTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -26,11 +26,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What banned clients get. */
-@Timeout(120)
 class BanTest {
     private static final String LOOPBACK = "127.0.0.1";
     private static final String BANNED = "192.0.2.7";

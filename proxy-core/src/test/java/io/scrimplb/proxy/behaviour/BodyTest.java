@@ -16,14 +16,12 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Bodies of every size and framing arrive complete, in both directions and on every transport. */
-@Timeout(120)
 class BodyTest {
     private static final long SEED = 42;
 

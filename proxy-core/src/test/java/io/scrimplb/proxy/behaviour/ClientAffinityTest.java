@@ -18,11 +18,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Requests that belong together reach the same endpoint: by a cookie of the proxy, or by what they have in common. */
-@Timeout(60)
 class ClientAffinityTest {
     private static final BalancePolicy STICKY = new BalancePolicy.Sticky(BalancePolicy.ROUND_ROBIN);
 

@@ -27,11 +27,9 @@ import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Applications that need a client certificate, beside others at the same port and with the same server certificate. */
-@Timeout(120)
 final class ClientCertificateTest {
     private static final String SECURE = "secure";
     private static final String CLOSED = "closed.apps.example";

@@ -27,7 +27,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,7 +34,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Compression of responses, in all four pairs of HTTP versions. */
 @ParameterizedClass(name = "HTTP/{0} to HTTP/{1}")
 @CsvSource({"1, 1", "1, 2", "2, 1", "2, 2"})
-@Timeout(120)
 class CompressionTest {
 
     private static final String TEXT =

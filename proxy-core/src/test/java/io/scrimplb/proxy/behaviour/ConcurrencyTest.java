@@ -16,11 +16,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Many clients at once. Each must get its own response. */
-@Timeout(60)
 class ConcurrencyTest {
     private static final int REQUESTS = TestSize.of(120, 400);
 

@@ -23,13 +23,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Filters with {@code when} and {@code unless}. The filter here refuses everybody, so 403 means that it applies. */
-@Timeout(60)
 class ConditionTest {
     private static final FilterSpec NOBODY = new AllowSpec(List.of("192.0.2.0/24"));
 

@@ -20,13 +20,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** NTLM and Negotiate log a connection in (RFC 4559). The connection then serves only the client that logged in. */
-@Timeout(60)
 final class ConnectionLoginTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final int STRANGERS = 15;

@@ -13,14 +13,12 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * A response that is cut off must look cut off to a TLS client too. The proxy must not send close_notify after it (RFC 9112, 8
  * and 9.8).
  */
-@Timeout(60)
 final class CutByTlsTest {
     private static final CertificateSpec SHOWN = TestAuthority.SHARED.ec("app.example");
 

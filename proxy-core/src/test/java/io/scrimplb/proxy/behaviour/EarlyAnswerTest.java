@@ -15,14 +15,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An application refuses an upload before it has arrived. The client must see the response while it is still sending. */
-@Timeout(60)
 class EarlyAnswerTest {
     private static final String CLEAR = "clear";
     private static final int UPLOAD_BYTES = 1_000_000;

@@ -7,11 +7,9 @@ import io.scrimplb.proxy.partners.RawClient;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients wait while the routes have expired, and then get the routes of that moment. */
-@Timeout(90)
 class ExpiredRoutesTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -31,11 +31,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What the proxy says about a request is what it does with it. */
-@Timeout(180)
 class ExplainTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -8,10 +8,8 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** More concurrent requests than local ports for an endpoint. Runs in its own network namespace, so only as root on Linux. */
-@Timeout(60)
 @Slow
 final class FewPortsTest {
     private static String inNamespace(String script) throws IOException {

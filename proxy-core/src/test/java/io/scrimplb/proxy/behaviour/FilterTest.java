@@ -17,11 +17,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a filter can do with a request, whatever it is for. */
-@Timeout(120)
 class FilterTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -18,13 +18,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An endpoint gets requests only after it has passed a health check. No regular check comes during these tests. */
-@Timeout(60)
 final class FirstCheckTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

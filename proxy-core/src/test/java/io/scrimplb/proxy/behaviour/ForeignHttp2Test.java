@@ -14,12 +14,10 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Other HTTP/2 clients and servers work with the proxy. Each test needs its program on the machine. */
-@Timeout(120)
 class ForeignHttp2Test {
     private static final int FILE_BYTES = 3_000_000;
 

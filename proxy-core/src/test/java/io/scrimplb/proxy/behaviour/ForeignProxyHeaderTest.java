@@ -15,12 +15,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The PROXY protocol with other programs: HAProxy on both sides, nginx as endpoint, curl as client. */
-@Timeout(60)
 class ForeignProxyHeaderTest {
     private static final String TOLD = "PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n";
     private static final String TOLD6 = "PROXY TCP6 2001:db8::7 2001:db8::1 56324 8443\r\n";

@@ -47,11 +47,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** gRPC with TLS on both sides. Client and endpoint both choose HTTP/2 by ALPN. */
-@Timeout(60)
 final class GrpcByTlsTest {
     private static final TestAuthority AUTHORITY = TestAuthority.SHARED;
     private static final CertificateSpec SHOWN = AUTHORITY.ec("app.example");

@@ -14,13 +14,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** How gRPC calls end, frame by frame: statuses, resets, cancellations and silence. */
-@Timeout(60)
 class GrpcEndingsTest {
     private static final String GRPC = "content-type: application/grpc";
 

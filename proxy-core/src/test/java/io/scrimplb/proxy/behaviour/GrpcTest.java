@@ -42,11 +42,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The gRPC library's client and server talk through the proxy, with clear-text HTTP/2 on both sides. */
-@Timeout(60)
 class GrpcTest {
     private static final Metadata.Key<String> WORD = Metadata.Key.of("x-word", Metadata.ASCII_STRING_MARSHALLER);
     private static final Metadata.Key<byte[]> BYTES = Metadata.Key.of("x-some-bin", Metadata.BINARY_BYTE_MARSHALLER);

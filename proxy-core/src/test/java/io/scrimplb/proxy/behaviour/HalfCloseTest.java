@@ -11,11 +11,9 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A client may end its output after a request and still read the response (RFC 9112 section 9.6), as {@code nc -N} does. */
-@Timeout(60)
 class HalfCloseTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final String GET = "GET / HTTP/1.1\r\nHost: a.test\r\n\r\n";

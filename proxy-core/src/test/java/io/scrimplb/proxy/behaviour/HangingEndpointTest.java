@@ -24,11 +24,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An application that accepts connections, but answers late, or not at all. */
-@Timeout(120)
 final class HangingEndpointTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

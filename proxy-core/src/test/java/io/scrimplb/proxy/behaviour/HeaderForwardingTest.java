@@ -11,13 +11,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Which header lines reach an endpoint, and in which form. See package {@code strict} for what clients must not be able to forge.
  */
-@Timeout(60)
 class HeaderForwardingTest {
     private static final Set<String> OURS = Set.of(
             "x-forwarded-for",

@@ -22,13 +22,11 @@ import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** All memory that a stalled peer makes the proxy hold counts for the limit, however few bytes it has spent on that. */
-@Timeout(60)
 class HeldMemoryTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final int PIECE_BYTES = 16_000;

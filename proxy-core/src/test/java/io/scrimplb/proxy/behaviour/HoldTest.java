@@ -42,11 +42,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A member holds the requests of its endpoints. */
-@Timeout(120)
 class HoldTest {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
 

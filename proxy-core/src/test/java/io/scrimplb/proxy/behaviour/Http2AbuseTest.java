@@ -26,11 +26,9 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Attacks on HTTP/2, named after their CVE if there is one. A second client must be served before, during and after each. */
-@Timeout(180)
 class Http2AbuseTest {
     /** More than the proxy tolerates of any frame. */
     private static final int FLOOD = 5000;

@@ -13,7 +13,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -23,7 +22,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Requirements of RFC 9113 and RFC 7541 for a server, by section. Follows the cases of h2spec (summerwind/h2spec). The proxy may
  * treat a stream error as a connection error (RFC 9113, 5.4.2) and close a connection without GOAWAY (5.4.1).
  */
-@Timeout(60)
 class Http2ConformanceTest {
     private static final int ANY = -2;
 

@@ -27,11 +27,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** HTTP/2 connections to endpoints: how requests share them, how they end, and what an endpoint may refuse. */
-@Timeout(60)
 class Http2EndpointTest {
     /** Limit for a response that the client does not read: two windows of 16 KiB. */
     private static final long STANDING_BYTES = 32 * 1024 + 1;

@@ -19,11 +19,9 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Flow control, cancellation and the end of HTTP/2 connections. One stream must not affect the others. */
-@Timeout(60)
 class Http2FlowTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 

@@ -18,14 +18,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Invalid messages of an HTTP/2 endpoint (RFC 9113, 8.1 and 8.3.2), and what happens to its connection. */
-@Timeout(60)
 class Http2MalformedResponseTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

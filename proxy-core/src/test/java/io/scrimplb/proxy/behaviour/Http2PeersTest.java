@@ -15,12 +15,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Other HTTP/2 clients: curl, nghttp, h2load and h2spec. Skips a test if its program is missing. */
-@Timeout(120)
 class Http2PeersTest {
     private static final int BODY_BYTES = 1_000_000;
 

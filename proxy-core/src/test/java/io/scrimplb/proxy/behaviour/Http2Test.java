@@ -14,11 +14,9 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.io.ByteArrayInputStream;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** HTTP/2 clients with prior knowledge and an HTTP/1.1 endpoint. */
-@Timeout(60)
 class Http2Test {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -17,13 +17,11 @@ import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** HTTP endpoints that want a PROXY header. Each of their connections serves one client. */
-@Timeout(60)
 class HttpProxyHeaderTest {
     private static final Duration SOON = Duration.ofSeconds(8);
 

@@ -33,11 +33,9 @@ import javax.net.ssl.ExtendedSSLSession;
 import javax.net.ssl.SNIHostName;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** TLS to endpoints: which certificates the proxy accepts, and what the client gets after a refusal. */
-@Timeout(60)
 final class HttpsEndpointTest {
     private static final Duration SOON = Duration.ofSeconds(10);
     private static final TestAuthority AUTHORITY = TestAuthority.SHARED;

@@ -8,11 +8,9 @@ import io.scrimplb.proxy.partners.RawResponse;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** 1xx responses (RFC 9110 section 15.2) and {@code Expect: 100-continue} (section 10.1.1). */
-@Timeout(60)
 class InterimResponseTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 

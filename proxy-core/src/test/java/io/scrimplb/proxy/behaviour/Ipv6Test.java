@@ -11,11 +11,9 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** IPv6 listener and client. Skipped on a machine without IPv6. */
-@Timeout(60)
 class Ipv6Test {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

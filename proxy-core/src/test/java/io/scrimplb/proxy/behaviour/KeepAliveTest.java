@@ -17,11 +17,9 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** How long connections stay open on both sides, and the order of responses (RFC 9112 section 9). */
-@Timeout(60)
 class KeepAliveTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 

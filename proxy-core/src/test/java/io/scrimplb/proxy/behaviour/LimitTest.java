@@ -17,11 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Limits for what a client or an endpoint can make the proxy hold. */
-@Timeout(60)
 class LimitTest {
     private static final Duration SOON = Duration.ofSeconds(5);
     private static final int HEAD_BYTES = 4096;

@@ -23,11 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What happens to listeners when a spec is applied, and how faults in a spec are reported. */
-@Timeout(60)
 class ListenerTest {
     private static final Duration SOON = Duration.ofSeconds(5);
 

@@ -9,14 +9,12 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Responses of the proxy itself. The application's own errors pass unchanged. */
-@Timeout(60)
 class LocalReplyTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -11,13 +11,11 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** An application that the operator has closed for a while. */
-@Timeout(30)
 class MaintenanceTest {
     private static final String MESSAGE = "back at \"noon\" <b>& better</b>";
 

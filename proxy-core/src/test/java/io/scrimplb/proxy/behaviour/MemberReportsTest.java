@@ -20,11 +20,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What members say about their endpoints takes effect without a new spec. */
-@Timeout(60)
 class MemberReportsTest {
     private static final RemainingWork NOTHING = new RemainingWork(Map.of(), Set.of());
     private static final MemberReport DRAINING = new MemberReport(false, Set.of("app"), Set.of(), null);

@@ -16,14 +16,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicReference;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Valid messages with a few bytes changed, removed, doubled or replaced by characters that often confuse parsers. The proxy must
  * survive them, forward only valid messages, and serve the next client. Uses a fixed seed, which every failure names.
  */
-@Timeout(120)
 class MutationTest {
     private static final long SEED = 20261121;
     private static final int ROUNDS = TestSize.of(50, 400);

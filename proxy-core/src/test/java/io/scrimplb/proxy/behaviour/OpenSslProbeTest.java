@@ -12,12 +12,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests with {@code openssl s_client}: old versions are refused and sessions are resumed. Skipped without openssl. */
-@Timeout(60)
 final class OpenSslProbeTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

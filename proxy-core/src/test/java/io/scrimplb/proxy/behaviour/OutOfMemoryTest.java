@@ -14,10 +14,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** An exchange ends even if there is no memory for its last steps. */
-@Timeout(60)
 class OutOfMemoryTest {
     private static final AccessLog STARVED = new AccessLog() {
         @Override

@@ -8,11 +8,9 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The proxy itself stands still for a moment, as on a virtual machine with busy neighbours. */
-@Timeout(60)
 class OwnPauseTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture().loops(1);

@@ -24,11 +24,9 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** TLS connections that are passed through to the endpoint, byte by byte. */
-@Timeout(60)
 class PassthroughTest {
     private static final Duration SOON = Duration.ofSeconds(8);
     private static final String V1 = "PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n";

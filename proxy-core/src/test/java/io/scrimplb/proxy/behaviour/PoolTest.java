@@ -9,11 +9,9 @@ import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What happens to idle connections to endpoints. */
-@Timeout(60)
 class PoolTest {
     private static final Duration SOON = Duration.ofSeconds(8);
 

@@ -16,13 +16,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The PROXY header before HTTP: from whom it is accepted, and its effects. */
-@Timeout(60)
 class ProxyHeaderTest {
     private static final Duration SHORT = Duration.ofMillis(500);
     private static final Duration SOON = Duration.ofSeconds(8);

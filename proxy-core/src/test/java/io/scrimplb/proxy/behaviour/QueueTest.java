@@ -22,13 +22,11 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Requests that wait because their application has no endpoint for them at the moment. */
-@Timeout(60)
 final class QueueTest {
     private static final int NO_LIMIT = Integer.MAX_VALUE;
     private static final Duration LONG = Duration.ofSeconds(30);

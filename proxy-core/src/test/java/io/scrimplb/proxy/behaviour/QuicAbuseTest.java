@@ -41,11 +41,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients that turn QUIC or Netty's codecs against the proxy, or against somebody else. */
-@Timeout(90)
 final class QuicAbuseTest {
     private static final String SECURE = "secure";
     private static final String HOST = "app.example";

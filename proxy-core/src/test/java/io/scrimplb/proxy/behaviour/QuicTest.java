@@ -50,13 +50,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** What only HTTP/3 has: addresses that move or are forged, lost packets, cancelled streams. */
-@Timeout(90)
 final class QuicTest {
     private static final String SECURE = "secure";
     private static final String HOST = "app.example";

@@ -19,14 +19,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Random pipelined requests, split anywhere, with responses in every framing. Each response must be the right one and complete.
  * Uses a fixed seed, which every failure names.
  */
-@Timeout(120)
 class RandomExchangeTest {
     private static final long SEED = 4711;
     private static final int CONNECTIONS = TestSize.of(6, 40);

@@ -7,11 +7,9 @@ import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import java.util.Collections;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Requests that an application sends back to the load balancer don't go round forever (RFC 8586). */
-@Timeout(60)
 class RequestLoopTest {
     /** The allowed number of passes, and the one that is refused. */
     private static final int ROUNDS = 10 + 1;

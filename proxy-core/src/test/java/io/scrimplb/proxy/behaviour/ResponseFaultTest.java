@@ -11,11 +11,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The log tells whoever runs an application why its responses are refused. */
-@Timeout(60)
 final class ResponseFaultTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 

@@ -14,13 +14,11 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** When a request is sent to another endpoint, and when it must not be. Repeated, so that each endpoint is the first once. */
-@Timeout(60)
 class RetryTest {
     private static final int ROUNDS = 4;
 

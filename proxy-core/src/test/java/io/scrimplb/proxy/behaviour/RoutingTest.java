@@ -9,14 +9,12 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.spec.RouteSpec;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Host and path select the application. Routing uses a normalised path, but the endpoint gets the original bytes. */
-@Timeout(60)
 class RoutingTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -14,11 +14,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** TCP may split bytes anywhere. The split must not matter, and an early end is an error. */
-@Timeout(120)
 class SegmentationTest {
     private static final String REQUESTS = "POST /1 HTTP/1.1\r\nHost: a.test\r\nTransfer-Encoding: chunked\r\n\r\n"
             + "3;x=y\r\nabc\r\n0B\r\n0123456789A\r\n0\r\nX-T: 1\r\n\r\n"

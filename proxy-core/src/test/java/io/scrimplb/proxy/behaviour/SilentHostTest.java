@@ -16,11 +16,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** When the proxy takes a request back from an endpoint and sends it to another one, and when it must not. */
-@Timeout(60)
 class SilentHostTest {
     /** Long enough for event loops to check their exchanges several times. */
     private static final Duration LOOKS = Duration.ofMillis(4 * Loop.SWEEP_MILLIS);

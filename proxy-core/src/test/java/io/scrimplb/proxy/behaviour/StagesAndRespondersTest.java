@@ -42,7 +42,6 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,7 +49,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Replies, response stages and responders, in all four pairs of HTTP versions. */
 @ParameterizedClass(name = "HTTP/{0} to HTTP/{1}")
 @CsvSource({"1, 1", "1, 2", "2, 1", "2, 2"})
-@Timeout(60)
 class StagesAndRespondersTest {
     private static final String CORS = "Access-Control-Allow-Origin";
     private static final String CHUNKED = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n";

@@ -37,12 +37,10 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests that a filter sends on behalf of its own. */
-@Timeout(120)
 final class SubrequestTest {
 
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();

@@ -19,14 +19,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Replaces the routing table hundreds of times while requests, WebSockets, a TCP session and a slow download are running.
  * Endpoints join and leave, and routes and listeners change. Nothing may fail or close, and all bytes must arrive.
  */
-@Timeout(180)
 @Slow
 class SwapTest {
     private static final int SWAPS = TestSize.of(200, 1000);

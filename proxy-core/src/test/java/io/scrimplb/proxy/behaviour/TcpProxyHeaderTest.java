@@ -15,13 +15,11 @@ import io.scrimplb.testing.RefusingAddress;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** The PROXY header with raw TCP. It is accepted from trusted peers, and sent to endpoints that want one. */
-@Timeout(60)
 class TcpProxyHeaderTest {
     private static final Duration SHORT = Duration.ofMillis(500);
     private static final String V1 = "PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n";

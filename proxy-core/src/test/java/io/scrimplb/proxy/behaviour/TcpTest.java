@@ -25,11 +25,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Raw TCP sessions. All bytes arrive, and each direction ends separately. */
-@Timeout(120)
 class TcpTest {
     private static final Duration SOON = Duration.ofSeconds(8);
     private static final long SEED = 11;

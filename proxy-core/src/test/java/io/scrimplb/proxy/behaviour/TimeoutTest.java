@@ -13,11 +13,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients that hold a connection without using it, such as slowloris. */
-@Timeout(60)
 class TimeoutTest {
     private static final Duration SHORT = Duration.ofMillis(500);
     private static final Duration SOON = Duration.ofSeconds(20);

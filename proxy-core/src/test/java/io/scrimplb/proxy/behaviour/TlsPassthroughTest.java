@@ -19,11 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Passthrough with TLS at both ends. The client gets the endpoint's certificate and bytes. */
-@Timeout(60)
 class TlsPassthroughTest {
     private static final long SEED = 7;
     private static final int BYTES = 1 << 20;

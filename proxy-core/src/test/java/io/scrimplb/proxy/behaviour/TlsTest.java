@@ -29,11 +29,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLHandshakeException;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** TLS with clients: versions, certificates by name and type of key, refusals, and what applications learn. */
-@Timeout(60)
 final class TlsTest {
     private static final String SECURE = "secure";
     private static final CertificateSpec EC = TestAuthority.SHARED.ec("app.example", "*.apps.example");

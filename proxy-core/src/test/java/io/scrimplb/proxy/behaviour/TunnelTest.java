@@ -39,11 +39,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Endpoints behind a tunnel. {@link TunnelSuitesTest} has the protocols. */
-@Timeout(90)
 final class TunnelTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

@@ -39,11 +39,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** UDP flows. The same holds for endpoints behind a tunnel. */
-@Timeout(120)
 class UdpTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

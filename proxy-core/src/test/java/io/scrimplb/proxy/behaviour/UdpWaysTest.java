@@ -32,13 +32,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** UDP flows whose way changes or has several parts: another process, another tunnel, a child in a tree. */
-@Timeout(120)
 class UdpWaysTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -14,13 +14,11 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Endpoints that accept no connections, while others do. */
-@Timeout(120)
 final class UnreachableEndpointTest {
     /** What the first request may wait for an address that does not respond. */
     private static final Duration FIRST = Duration.ofMillis(900);

@@ -31,11 +31,9 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Combinations of HTTP versions, TLS and upgrades. Nothing may be sent in clear text or lose its meaning. */
-@Timeout(60)
 final class UpgradeByTlsTest {
     private static final TestAuthority AUTHORITY = TestAuthority.SHARED;
     private static final CertificateSpec SHOWN = AUTHORITY.ec("*.example");

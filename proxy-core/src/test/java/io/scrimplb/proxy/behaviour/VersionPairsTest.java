@@ -32,7 +32,6 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -40,7 +39,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Behaviour that is the same for every combination of HTTP versions. */
 @ParameterizedClass(name = "{0}")
 @EnumSource
-@Timeout(60)
 class VersionPairsTest {
     /** HTTP versions of client and endpoint. */
     enum Pair {

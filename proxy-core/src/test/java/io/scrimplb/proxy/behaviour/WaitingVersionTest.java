@@ -23,11 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An endpoint whose version waits, beside one of the version that serves. */
-@Timeout(90)
 class WaitingVersionTest {
     private static final Duration PATIENCE = Duration.ofSeconds(80);
 

@@ -21,11 +21,9 @@ import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Upgrade of RFC 9110 section 7.8, as WebSocket uses it (RFC 6455). */
-@Timeout(60)
 class WebSocketTest {
     private static final Duration SOON = Duration.ofSeconds(8);
     private static final String HANDSHAKE = "GET /chat HTTP/1.1\r\nHost: a.test\r\nUpgrade: websocket\r\n"

@@ -43,12 +43,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** What is said about the endpoints is what the attempts of real requests do. */
-@Timeout(60)
 final class UpstreamPreviewTest {
     private static final EventLoops LOOPS = EventLoops.start(List.of(SocketApi.NIO), 1);
     private static final int REQUESTS = 10_000;

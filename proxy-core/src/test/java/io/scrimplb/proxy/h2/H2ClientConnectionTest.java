@@ -20,9 +20,7 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 final class H2ClientConnectionTest {
     /** Then each loop's share of the memory is next to nothing. */
     private static final int MANY_LOOPS = Integer.MAX_VALUE;

@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 final class H2ResourcesTest {
     /** Counts its flushes and whether it was aborted. Can fail in each flush. */
     private static final class Counting extends TestConnection {

@@ -13,10 +13,8 @@ import io.scrimplb.proxy.transport.Loop;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Data that waits holds no more memory than is counted. */
-@Timeout(30)
 final class StreamOutputTest {
     private static final int READ_BUFFER_BYTES = 64 * 1024;
     private static final int PART_BYTES = 1_000;

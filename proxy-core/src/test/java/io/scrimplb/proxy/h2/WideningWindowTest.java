@@ -10,9 +10,7 @@ import io.scrimplb.proxy.transport.Loop;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 final class WideningWindowTest {
     private static final int FRAME_BYTES = 16 * 1024;
     private static final boolean WAITS = true;

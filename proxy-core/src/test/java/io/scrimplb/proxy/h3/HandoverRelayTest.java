@@ -17,9 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 final class HandoverRelayTest {
     private static final InetAddress LOCAL = new InetSocketAddress("2001:db8::1", 0).getAddress();
     private static final InetSocketAddress CLIENT = new InetSocketAddress("192.0.2.7", 65_000);

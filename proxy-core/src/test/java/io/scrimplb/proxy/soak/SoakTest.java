@@ -5,10 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.testing.Slow;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** A soak of a few seconds, with leak detection for every buffer. {@code bench/soak} runs a long one. */
-@Timeout(120)
 @Slow
 class SoakTest {
     private static final long SEED = 17;

@@ -8,13 +8,11 @@ import io.scrimplb.proxy.partners.RawClient;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Chunked request bodies (RFC 9112 section 7.1). Refuses everything that two programs could split differently. */
-@Timeout(60)
 class ChunkedRequestTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

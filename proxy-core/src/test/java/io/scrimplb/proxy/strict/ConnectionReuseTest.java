@@ -6,7 +6,6 @@ import io.scrimplb.proxy.partners.RawClient;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -15,7 +14,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * When an endpoint's connection may serve another request: never after an error, an unsent part of a request or an unread part of
  * a response.
  */
-@Timeout(60)
 class ConnectionReuseTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

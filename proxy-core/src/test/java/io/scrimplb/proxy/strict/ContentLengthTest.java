@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -10,7 +9,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Content-Length: only digits, at most 63 bits, and no other framing in the same head (RFC 9110 section 8.6, RFC 9112 section
  * 6.3).
  */
-@Timeout(60)
 class ContentLengthTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

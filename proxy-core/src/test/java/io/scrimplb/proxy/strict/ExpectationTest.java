@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The Expect header (RFC 9110 section 10.1.1). Two programs must never disagree about the body because of it. */
-@Timeout(60)
 class ExpectationTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -10,7 +9,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Only the proxy tells applications who the client is. Forwarding headers of clients, and headers with similar names, are
  * dropped.
  */
-@Timeout(60)
 class ForwardingFieldTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

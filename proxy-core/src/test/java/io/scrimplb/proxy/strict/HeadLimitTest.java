@@ -3,13 +3,11 @@ package io.scrimplb.proxy.strict;
 import io.scrimplb.proxy.http.ResponseHead;
 import io.scrimplb.proxy.spec.LimitSpec;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Limits for a head, tested to the byte and to the line, and the status code of each. */
-@Timeout(60)
 class HeadLimitTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withLimits(4096, 10);

@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Header lines: a token, a colon, a value of valid bytes, CRLF, and nothing else (RFC 9112 section 5). */
-@Timeout(60)
 class HeaderLineTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Hop-by-hop headers are never forwarded, and nobody can use them to remove other headers (RFC 9110 section 7.6.1). */
-@Timeout(60)
 class HopByHopTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Exactly one valid Host (RFC 9112 section 3.2, RFC 3986 section 3.2.2), and known attacks on it. */
-@Timeout(60)
 class HostTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

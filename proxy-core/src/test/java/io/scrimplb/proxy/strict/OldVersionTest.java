@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** HTTP/1.0 clients (RFC 9112 appendix C.2) get only what they understand. */
-@Timeout(60)
 class OldVersionTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -2,7 +2,6 @@ package io.scrimplb.proxy.strict;
 
 import java.time.Duration;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -11,7 +10,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The connection closes when a client pauses at a point where a careless server would already respond (pause-based desync, Kettle
  * 2022).
  */
-@Timeout(60)
 class PauseTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withClientIdle(Duration.ofMillis(300));

@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Pipelined requests (RFC 9112 section 9.3.2). Each ends where its framing says, and nothing is read after a refused one. */
-@Timeout(60)
 class PipelineTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

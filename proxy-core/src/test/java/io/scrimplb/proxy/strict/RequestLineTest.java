@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Request lines: one token, one space, one target, one space and one of two versions (RFC 9112 section 3). */
-@Timeout(60)
 class RequestLineTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -10,7 +9,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Trailers of requests (RFC 9110 section 6.5, RFC 9112 section 7.1.2). Always checked, but only forwarded if announced and
  * harmless.
  */
-@Timeout(60)
 class RequestTrailerTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -3,13 +3,11 @@ package io.scrimplb.proxy.strict;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.behaviour.EveryTransport;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** A response that is cut short or becomes invalid must look incomplete to the client (RFC 9112 section 8). */
-@Timeout(60)
 class ResponseCutTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

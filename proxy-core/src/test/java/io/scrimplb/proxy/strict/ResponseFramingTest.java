@@ -3,13 +3,11 @@ package io.scrimplb.proxy.strict;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.behaviour.EveryTransport;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Where a response's body ends (RFC 9112 section 6.3), and which part reaches the client. */
-@Timeout(60)
 class ResponseFramingTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -2,7 +2,6 @@ package io.scrimplb.proxy.strict;
 
 import java.util.Arrays;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -11,7 +10,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Response heads (RFC 9112 sections 4 and 5). An invalid head with only one possible meaning is repaired, an ambiguous one
  * becomes a 502. In both cases the endpoint's connection is closed.
  */
-@Timeout(60)
 class ResponseHeadTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

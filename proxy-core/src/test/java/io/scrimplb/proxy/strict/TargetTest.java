@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The four forms of request targets (RFC 9112 section 3.2), and what a path may contain. */
-@Timeout(60)
 class TargetTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

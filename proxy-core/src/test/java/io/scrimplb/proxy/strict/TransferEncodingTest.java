@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -10,7 +9,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Transfer-Encoding may only be a single 'chunked', in HTTP/1.1 and without Content-Length (RFC 9112 section 6.1). Known
  * disguises of it are refused.
  */
-@Timeout(60)
 class TransferEncodingTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

@@ -1,7 +1,6 @@
 package io.scrimplb.proxy.strict;
 
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -10,7 +9,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Upgrades (RFC 9110 section 7.8). Refuses those with which a client could bypass the proxy, and opens a tunnel only after both
  * sides agree.
  */
-@Timeout(60)
 class UpgradeRequestTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withDefaults();

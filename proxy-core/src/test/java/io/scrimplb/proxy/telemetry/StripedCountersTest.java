@@ -8,14 +8,12 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 final class StripedCountersTest {
     private static final int ROUNDS = 20_000;
 
     /** Two event loops may count for the first time at the same moment. */
     @Test
-    @Timeout(60)
     void firstAdditionsAtTheSameTimeAreAllCounted() throws Exception {
         StripedCounters[] rows = new StripedCounters[ROUNDS];
         for (int i = 0; i < ROUNDS; i++) {

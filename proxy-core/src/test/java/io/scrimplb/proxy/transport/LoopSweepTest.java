@@ -6,9 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 final class LoopSweepTest {
     /** Counts its sweeps. Can fail in each of them. */
     private static final class Counting implements Sweepable {

@@ -24,10 +24,8 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Faults of Netty's epoll that {@link PatchedEpoll} avoids. TcpTest shows the other one. */
-@Timeout(60)
 class PatchedEpollTest {
     private static final int ROUNDS = 50;
     private static final Duration CONNECT = Duration.ofSeconds(5);

@@ -20,10 +20,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The fault is a race. Without the workaround, about one loop in a thousand shows it on a busy machine. */
-@Timeout(180)
 @Slow
 final class PatchedUringTest {
     private static final int ROUNDS = TestSize.of(250, 1_000);

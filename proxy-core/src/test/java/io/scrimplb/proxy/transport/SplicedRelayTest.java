@@ -30,12 +30,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Data that goes through a kernel pipe arrives and ends in the same way as copied data. */
-@Timeout(60)
 class SplicedRelayTest {
     private static final Duration SOON = Duration.ofSeconds(8);
     private static final Duration LONG = Duration.ofSeconds(60);

@@ -29,10 +29,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a backend can make a load balancer hold. */
-@Timeout(60)
 final class TunnelHubTest {
     private static final Duration PATIENCE = Duration.ofSeconds(30);
 

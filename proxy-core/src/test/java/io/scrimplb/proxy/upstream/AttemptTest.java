@@ -33,12 +33,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Requests for endpoints that take one at a time. */
-@Timeout(30)
 final class AttemptTest {
     private static final BalancePolicy STICKY = new BalancePolicy.Sticky(BalancePolicy.P2C);
     private static final EventLoops LOOPS = EventLoops.single(SocketApi.NIO);

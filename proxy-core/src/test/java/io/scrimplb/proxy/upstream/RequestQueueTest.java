@@ -11,10 +11,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Which requests wait for an endpoint, and which is the next. */
-@Timeout(30)
 final class RequestQueueTest {
     private static final EventLoops LOOPS = EventLoops.single(SocketApi.NIO);
     private static final long ANN = 1;

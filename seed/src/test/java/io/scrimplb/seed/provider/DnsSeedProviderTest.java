@@ -11,9 +11,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 final class DnsSeedProviderTest {
     private static List<String> seeds(Map<String, List<byte[]>> records, String name) throws Exception {
         try (DnsResponder responder = new DnsResponder(records)) {

@@ -15,11 +15,9 @@ import java.io.IOException;
 import java.net.URI;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-@Timeout(30)
 final class HttpSeedProviderTest {
     private static HttpSeedProvider at(LocalHttp server, boolean writable) {
         return new HttpSeedProvider(URI.create(server.url() + "/seeds?key=k"), Optional.of("t0ken"), writable);

@@ -18,7 +18,6 @@ import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +29,6 @@ import org.yaml.snakeyaml.Yaml;
  * The console in a real browser. All tests share it and one cluster, because both are expensive; the first tests need
  * a cluster without applications.
  */
-@Timeout(600)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Slow
 class ConsoleIT {

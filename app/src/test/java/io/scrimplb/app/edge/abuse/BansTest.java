@@ -37,13 +37,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Load balancers with real files, in simulated time. Messages take 20 ms. */
-@Timeout(240)
 class BansTest {
     private static final String CLIENT = "203.0.113.7";
     private static final Duration PROMISED = Duration.ofSeconds(2);

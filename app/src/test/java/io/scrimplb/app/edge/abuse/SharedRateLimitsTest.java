@@ -28,12 +28,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Three load balancers in simulated time. Messages take 1 to 30 ms. */
-@Timeout(120)
 class SharedRateLimitsTest {
     private static final Duration SECOND = Duration.ofSeconds(1);
     private static final byte[] KEY = "secret-api-key".getBytes(StandardCharsets.US_ASCII);

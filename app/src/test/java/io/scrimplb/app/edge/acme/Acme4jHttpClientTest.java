@@ -9,9 +9,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class Acme4jHttpClientTest {
     private static final HttpResponse.BodyHandler<?> STREAM = HttpResponse.BodyHandlers.ofInputStream();
 

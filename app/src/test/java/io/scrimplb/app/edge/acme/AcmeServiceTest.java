@@ -27,11 +27,9 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** When a load balancer without certificates is ready. The other one never answers, and nothing is ordered. */
-@Timeout(60)
 class AcmeServiceTest {
     private static final Member SELF = loadBalancer("self");
     private static final Member OTHER = loadBalancer("other");

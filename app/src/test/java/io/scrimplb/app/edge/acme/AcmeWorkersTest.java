@@ -9,9 +9,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class AcmeWorkersTest {
     @Test
     void theResultOfAStoppedOrderIsHandledBeforeTheEnd() throws Exception {

@@ -25,11 +25,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which orders are started and stopped, with a clock set by the test. */
-@Timeout(60)
 class CertificateOrdersTest {
     private static final String HOST = "shop.example.com";
 

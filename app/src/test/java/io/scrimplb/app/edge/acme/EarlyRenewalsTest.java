@@ -23,11 +23,9 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What operators can do to get a certificate earlier, with a clock set by the test. */
-@Timeout(60)
 class EarlyRenewalsTest {
     private static final String HOST = "shop.example.com";
 

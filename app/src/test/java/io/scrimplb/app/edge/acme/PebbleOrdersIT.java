@@ -25,11 +25,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Orders from a real authority, without the proxy. */
-@Timeout(600)
 @Slow
 class PebbleOrdersIT {
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(60);

@@ -41,14 +41,12 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Logins with {@code url}, and the ways around them that were published for other proxies. */
-@Timeout(120)
 final class ForwardAuthTest {
 
     private static final String SESSION = "Cookie: theme=dark; authelia_session=good";

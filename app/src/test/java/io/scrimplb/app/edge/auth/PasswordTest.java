@@ -30,13 +30,11 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** {@code auth.users}, from the configuration to the application. */
-@Timeout(120)
 final class PasswordTest {
 
     private static final String USERS = "'auth': {'users': {'anna': '" + HASH + "'}}";

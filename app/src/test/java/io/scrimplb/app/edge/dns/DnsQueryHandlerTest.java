@@ -24,7 +24,6 @@ import java.util.Random;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.xbill.DNS.DClass;
@@ -37,7 +36,6 @@ import org.xbill.DNS.Record;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
-@Timeout(60)
 class DnsQueryHandlerTest {
     private static final InetSocketAddress CLIENT = client("203.0.113.1");
     private static final Map<InetAddress, Integer> THREE =

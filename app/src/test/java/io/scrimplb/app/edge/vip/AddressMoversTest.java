@@ -13,11 +13,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The hook and the kernel, as far as that needs no network of its own. */
-@Timeout(60)
 class AddressMoversTest {
     private static final List<Address> LOOPBACK = List.of(new Address(InetAddress.getLoopbackAddress(), 8));
 

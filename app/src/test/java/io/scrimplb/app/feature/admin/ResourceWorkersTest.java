@@ -7,9 +7,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class ResourceWorkersTest {
     private final ResourceWorkers workers = new ResourceWorkers();
     private final CountDownLatch end = new CountDownLatch(1);

@@ -21,12 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The addresses that a member binds, advertises and publishes. */
-@Timeout(30)
 class ClusterAddressTest {
     private static final InetSocketAddress REACHED = new InetSocketAddress("10.0.0.7", 4711);
 

@@ -34,11 +34,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The test plays php-fpm, so that it decides when each byte comes. The real one is in WordPressIT. */
-@Timeout(300)
 final class FastCgiTest {
 
     private static final Duration PATIENCE = Duration.ofMinutes(3);

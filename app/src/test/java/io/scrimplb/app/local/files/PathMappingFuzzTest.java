@@ -18,11 +18,9 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Puts targets together from the pieces that attacks use, and looks at what each would be answered with. */
-@Timeout(300)
 final class PathMappingFuzzTest {
 
     private static final List<String> NAMES = List.of(

@@ -10,9 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 final class RequestSamplerTest {
     private final AtomicLong nanos = new AtomicLong(-5);
     private final RequestSampler requests = new RequestSampler(nanos::get);

@@ -50,13 +50,11 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Load balancers in one process, whose messages arrive at once, with a real webhook. */
-@Timeout(30)
 class AlertsTest {
     private static final JsonMapper JSON = new JsonMapper();
 

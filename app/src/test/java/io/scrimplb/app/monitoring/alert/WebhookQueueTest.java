@@ -29,12 +29,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A queue with a real webhook that answers each application's messages with its own status. */
-@Timeout(30)
 class WebhookQueueTest {
     private static final JsonMapper JSON = new JsonMapper();
     private static final Instant BEGIN = Instant.parse("2026-05-01T12:00:00Z");

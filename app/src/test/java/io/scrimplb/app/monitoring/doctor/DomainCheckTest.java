@@ -10,9 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class DomainCheckTest {
     private static final String PUBLIC = "198.51.100.7";
     private static final Map<String, String> RECORDS = Map.of(

@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class EndpointCheckTest {
     @Test
     void namesApplicationsThatAreDeadUnlessThatIsKnown() throws Exception {

@@ -27,10 +27,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Two load balancers that look at each other.  */
-@Timeout(30)
 class PortCheckTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 

@@ -19,10 +19,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** When load balancers tell that an application fails requests, and when that this has ended. */
-@Timeout(60)
 final class FailureEventsTest {
     private static final Duration STEP = Duration.ofSeconds(4);
 

@@ -14,9 +14,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class FleetExchangeTest {
     private final SimulatedNetwork network = new SimulatedNetwork();
     private final ManualWorker worker = new ManualWorker();

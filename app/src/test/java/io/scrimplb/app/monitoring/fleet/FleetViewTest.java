@@ -31,9 +31,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 final class FleetViewTest {
     private static final String WEB1 = "10.0.0.1:8081";
     private static final long MILLISECOND = 1_000_000;

@@ -21,12 +21,10 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The traffic of the past, of one and of several load balancers. */
-@Timeout(60)
 final class HistoryTest {
     private static final Duration STEP = Duration.ofSeconds(4);
     private static final long MILLISECOND = 1_000_000;

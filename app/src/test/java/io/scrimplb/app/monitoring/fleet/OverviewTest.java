@@ -47,10 +47,8 @@ import java.util.stream.Stream;
 import java.util.zip.GZIPInputStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What the first page of the console gets from two load balancers. */
-@Timeout(120)
 final class OverviewTest {
     private final SimulatedNetwork network = new SimulatedNetwork();
     private final Map<String, MonitoredBalancer> fleet = MonitoredBalancer.join(network, "lb-a", "lb-b");

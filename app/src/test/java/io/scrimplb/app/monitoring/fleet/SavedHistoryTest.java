@@ -22,13 +22,11 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** History and events over a stop, a kill and a replacement. */
-@Timeout(120)
 final class SavedHistoryTest {
     @TempDir
     Path directory;

@@ -25,12 +25,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Counts and availability over days, restarts and wrong clocks. */
-@Timeout(120)
 final class UsageLedgerTest {
     private static final Duration STEP = Duration.ofSeconds(60);
     private static final Usage ONE = new Usage(1, 0, 100, 1_000, 0, 0);

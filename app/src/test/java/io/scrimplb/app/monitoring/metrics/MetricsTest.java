@@ -26,9 +26,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class MetricsTest {
     private static final long NOW = System.nanoTime();
     private final Metrics metrics = new Metrics();

@@ -17,10 +17,8 @@ import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a scrape of a large installation costs: 200 applications with 10 endpoints each. */
-@Timeout(60)
 class ScrapeCostTest {
     private static final int APPLICATIONS = 200;
     private static final int ENDPOINTS = 10;

@@ -20,14 +20,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The answers have the shapes of github.com/digitalocean/openapi (specification/resources/droplets) and of the reference of the Hetzner
  * Cloud API (docs.hetzner.cloud), without the fields that are not read.
  */
-@Timeout(120)
 class ActuatorTest {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String NAME = "scrimp-backend-0123456789ab";

@@ -28,11 +28,9 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One orchestrator with its threads and its file. */
-@Timeout(60)
 class OrchestratorTest {
     /** The workers that the health checks are told, at each heartbeat. */
     private final BlockingQueue<Set<String>> divisions = new LinkedBlockingQueue<>();

@@ -22,11 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Open files and sockets on their way to another process. */
-@Timeout(30)
 class DescriptorSocketTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 

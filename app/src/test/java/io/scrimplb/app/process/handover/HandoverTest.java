@@ -32,11 +32,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the running process does for a new one, however that one behaves, and the other way round. */
-@Timeout(60)
 class HandoverTest {
     private static final Duration SOON = Duration.ofSeconds(20);
     private static final ListenAddress ADDRESS =

@@ -33,13 +33,11 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two proxies listen with the same sockets, with different numbers of event loops and different listeners. */
-@Timeout(60)
 class ProxyHandoverTest {
     private static final Duration SOON = Duration.ofSeconds(10);
 

@@ -10,11 +10,9 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
-@Timeout(60)
 @EnabledOnOs(OS.LINUX)
 class CompilerPriorityTest {
     /** Fields of /proc/PID/stat after the name in brackets; the first is number 3 in proc(5). */

@@ -17,10 +17,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a backend asks while it drains, and what it makes of the answers. */
-@Timeout(30)
 class DrainTrackerTest {
     private static final Member BACKEND = member("backend", Role.BACKEND);
     private static final Member FIRST = member("lb1", Role.LOAD_BALANCER);

@@ -41,10 +41,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** How a load balancer follows what a backend tells, with a real proxy and one TCP session in flight. */
-@Timeout(30)
 class MemberConditionsTest {
     private static final Member LB = member("lb", Role.LOAD_BALANCER);
     private static final Member WEB = member("web", Role.BACKEND);

@@ -39,9 +39,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class ControlLoopTest {
     private static final MemberFacts FACTS =
             new MemberFacts(Claims.UNLIMITED, Optional.of(InetAddress.getLoopbackAddress()));

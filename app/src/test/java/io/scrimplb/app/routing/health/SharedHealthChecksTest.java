@@ -28,9 +28,7 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 class SharedHealthChecksTest {
     private static Member member(String id) {
         return new Member(id, id, Role.LOAD_BALANCER, new InetSocketAddress("127.0.0.1", 9999));

@@ -50,11 +50,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** With a real proxy and a real disk. */
-@Timeout(60)
 class LeaseServiceTest {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
     private static final Claims EXAMPLE_COM = new Claims(List.of("*.example.com"), List.of(new PortRange(1, 65_535)));

@@ -11,12 +11,10 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** Leases on load balancers that lose messages, restart, and have different clocks. */
-@Timeout(60)
 class LeaseSharingTest {
     private static final Duration LENGTH = Duration.ofSeconds(150);
     private static final LeasedApplication BLOG = SimulatedBalancers.application("blog", "10.0.0.7");

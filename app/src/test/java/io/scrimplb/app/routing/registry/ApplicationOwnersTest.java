@@ -25,12 +25,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Names, settings, versions, ports and quotas belong to an owner. */
-@Timeout(30)
 class ApplicationOwnersTest {
     private static final String HOST = "blog.example.com";
     private static final Claims INVITED = token();

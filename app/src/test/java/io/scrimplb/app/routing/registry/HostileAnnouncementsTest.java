@@ -16,12 +16,10 @@ import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.Random;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures heap and time for random announcements of the maximum size, from members with join tokens. */
-@Timeout(120)
 @Slow
 class HostileAnnouncementsTest {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();

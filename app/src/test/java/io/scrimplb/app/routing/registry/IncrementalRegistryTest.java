@@ -25,12 +25,10 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A registry keeps what it has derived for applications that a change leaves as they are. That must never show. */
-@Timeout(120)
 class IncrementalRegistryTest {
 
     private static final int STEPS = TestSize.of(250, 3_000);

@@ -30,10 +30,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What {@code plain-http}, {@code timeouts}, {@code error-pages} and {@code compress} do to the spec, and what a tenant cannot do with them. */
-@Timeout(60)
 final class RegistryApplicationSettingsTest {
 
     private static final String PLAIN = "{'plain-http':true}";

@@ -7,12 +7,10 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What happens to times that run when the clock of the machine is set. */
-@Timeout(30)
 class RegistryClockTest {
     private static final Duration MOMENT = Duration.ofSeconds(1);
 

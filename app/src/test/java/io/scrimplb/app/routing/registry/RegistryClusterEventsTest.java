@@ -17,10 +17,8 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** How the registry reacts to cluster events. */
-@Timeout(30)
 class RegistryClusterEventsTest {
     private final TestCluster cluster = new TestCluster();
 

@@ -12,10 +12,8 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** How the operator's decisions reach the spec. */
-@Timeout(30)
 final class RegistryDecisionsTest {
     private final TestCluster cluster = new TestCluster();
 

@@ -13,13 +13,11 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Addresses to which a member must not send clients (CWE-918). */
-@Timeout(30)
 class RegistryEndpointAddressTest {
     private static final Claims TOKEN = new Claims(List.of("*.test"), List.of(new PortRange(1, 65_535)));
 

@@ -14,10 +14,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** What a server gets that announces an application without a backend process. */
-@Timeout(30)
 class RegistryLeaseTest {
     private static final Claims EXAMPLE_COM = new Claims(List.of("*.example.com"), List.of(new PortRange(1, 65_535)));
 

@@ -15,12 +15,10 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a member with a join token gets on hosts of which others have a part. */
-@Timeout(30)
 class RegistryOwnershipTest {
     private static final Claims EXAMPLE_COM = token("*.example.com");
 

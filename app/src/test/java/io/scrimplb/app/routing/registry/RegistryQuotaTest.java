@@ -21,10 +21,8 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Limits for applications, names and certificates of members. */
-@Timeout(60)
 class RegistryQuotaTest {
     private static final Claims TOKEN = new Claims(List.of("*.example.com"), List.of(new PortRange(1, 65_535)));
 

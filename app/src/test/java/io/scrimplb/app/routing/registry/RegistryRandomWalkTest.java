@@ -21,12 +21,10 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks invariants after each step of random joins, leaves, edits, suspicions, network failures and pauses. */
-@Timeout(60)
 class RegistryRandomWalkTest {
     private static final int STEPS = TestSize.of(150, 1_500);
 

@@ -18,9 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class RegistryRoutingTest {
     private final TestCluster cluster = new TestCluster();
 
@@ -337,7 +335,6 @@ class RegistryRoutingTest {
     }
 
     @Test
-    @Timeout(180)
     @Slow
     void aHundredApplicationsOnEachOfThreeHundredMembersAreServed() {
         Application[] hundred = new Application[100];

@@ -26,10 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** The way of an application's settings from the announcement to the spec. */
-@Timeout(30)
 final class RegistrySettingsTest {
     private static final String PROTECTED =
             "{\"body-bytes\":9,\"filters\":[{\"allow\":\"10.0.0.0/8\",\"headers\":{\"request\":{\"remove\":\"X-User\"}}}]}";

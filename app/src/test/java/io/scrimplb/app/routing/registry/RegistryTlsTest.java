@@ -35,9 +35,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class RegistryTlsTest {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
     private static final ListenerTlsPolicy ON =

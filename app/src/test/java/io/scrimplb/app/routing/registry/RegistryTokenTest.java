@@ -21,12 +21,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What a backend with a join token gets. */
-@Timeout(30)
 class RegistryTokenTest {
     private static final Claims EXAMPLE_COM = domains("*.example.com");
     private static final Claims EXAMPLE_ORG = domains("*.example.org");

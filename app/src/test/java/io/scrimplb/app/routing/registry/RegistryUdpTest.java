@@ -22,10 +22,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Who gets a UDP port, and that nothing treats it as a TCP port. */
-@Timeout(30)
 final class RegistryUdpTest {
     private final TestCluster cluster = new TestCluster();
 

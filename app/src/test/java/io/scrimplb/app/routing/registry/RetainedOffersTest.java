@@ -6,10 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Which endpoints serve an application while its backends are away. */
-@Timeout(30)
 class RetainedOffersTest {
     private final TestCluster cluster = new TestCluster();
 

@@ -12,12 +12,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** How often the automatic roll-out is wrong, with its default settings. In the full size, it prints the table of {@code versions.md}. */
-@Timeout(240)
 class CanarySimulationTest {
     private static final int SEEDS = TestSize.of(200, 1_000);
     private static final int MAX_SECONDS = 900;

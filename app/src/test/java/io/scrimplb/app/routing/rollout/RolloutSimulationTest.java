@@ -15,13 +15,11 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /**
  * Random histories of three load balancers with wrong clocks. Versions come, go and flap; each load balancer sees another part of them; messages
  * are lost; load balancers restart with or without their file.
  */
-@Timeout(120)
 class RolloutSimulationTest {
     private static final int SEEDS = TestSize.of(60, 1_000);
     private static final int SECONDS = 120;

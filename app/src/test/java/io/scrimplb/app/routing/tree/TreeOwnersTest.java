@@ -13,12 +13,10 @@ import io.scrimplb.membership.Claims;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An application keeps its owner on the way up a tree. */
-@Timeout(30)
 class TreeOwnersTest {
     private static final String PASSWORD = "'filters':[{'headers':{'request':{'set':{'X-Password':'secret'}}}}]";
 

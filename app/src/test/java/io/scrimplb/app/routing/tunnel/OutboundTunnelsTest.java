@@ -21,9 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(60)
 final class OutboundTunnelsTest {
     private static final InetAddress OWN = IpLiteral.parse("192.168.1.10").orElseThrow();
     private static final Member SELF = new Member("pi", "pi", Role.BACKEND, new InetSocketAddress(OWN, 10_000));

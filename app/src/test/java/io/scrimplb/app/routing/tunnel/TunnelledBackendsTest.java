@@ -29,12 +29,10 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-@Timeout(60)
 final class TunnelledBackendsTest {
     private static final Claims SHOP = new Claims(List.of("shop.test"), List.of());
     private static final String HOME = "192.168.1.10";

@@ -38,14 +38,12 @@ import java.util.Set;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How the file and the documents of operators work together. The file has the static backend legacy at port 1. */
-@Timeout(30)
 final class ActiveConfigTest {
     private static final String FILE = """
             {"load-balancer-config": {"queue-size": %s, "static-backends": [

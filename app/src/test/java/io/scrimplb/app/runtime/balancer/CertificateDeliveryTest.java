@@ -13,9 +13,7 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
-@Timeout(30)
 class CertificateDeliveryTest {
     @Test
     void certificatesAreDeliveredWhenTheProxyUsesThemAndNotBefore() throws Exception {

@@ -17,11 +17,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Which settings take effect with a reload. */
-@Timeout(30)
 class ConfigMapperTest {
     private static final ListenDefaults LISTEN = new ListenDefaults(InetAddress.getLoopbackAddress(), 80, 443);
     private static final String ACME = "\"acme\": {\"email\": \"me@example.com\", \"agree-to-terms\": true}";

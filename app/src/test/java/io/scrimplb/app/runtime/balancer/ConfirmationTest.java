@@ -17,11 +17,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the API says that a change takes away, and when it asks. The load balancer runs in this JVM. */
-@Timeout(600)
 final class ConfirmationTest {
     private static final String CONFIG = " /api/v1/config/";
     private static final String PASSWORD =

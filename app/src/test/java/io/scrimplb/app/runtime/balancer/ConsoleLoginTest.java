@@ -27,13 +27,11 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Sessions, and the console at its domain, with load balancers in this JVM. */
-@Timeout(600)
 final class ConsoleLoginTest {
     private static final String HOST = "console.a.test";
     private static final String SESSION = " /api/v1/session";

@@ -17,11 +17,9 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The document {@code defaults/acme}, with Pebble and a load balancer in this JVM. */
-@Timeout(600)
 final class HttpsFromTheApiIT {
     private static final String ACME = " /api/v1/config/defaults/acme";
     private static final String ACCOUNT = "{'email': 'me@example.com', 'agree-to-terms': true}";

@@ -13,13 +13,11 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What the API says of UDP applications. The load balancer runs in this JVM. */
-@Timeout(600)
 @EnabledOnOs(OS.LINUX)
 final class UdpApplicationTest {
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();

@@ -22,7 +22,6 @@ import org.jose4j.jwk.RsaJwkGenerator;
 import org.jose4j.keys.HmacKey;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +29,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What the load balancer asks a provider, and what it believes. */
-@Timeout(300)
 class ProviderTest {
 
     private static final String CALLBACK = "https://app.test/callback";

@@ -17,7 +17,6 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -30,7 +29,6 @@ import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
 /** With a simulated resolver, two simulated name servers and simulated time. */
-@Timeout(60)
 class ChallengeDnsTest implements ChallengeDns.Time, TxtStore {
     private static final String NAME = "_acme-challenge.shop.example.com";
     private static final TxtRecord RECORD = new TxtRecord("example.com", NAME, "value");

@@ -24,11 +24,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The answers of the providers are written by hand, after the descriptions that their stores name. */
-@Timeout(60)
 class RecordUpdaterTest {
     private static final String TOKEN = "very-secret";
     private static final Duration TTL = Duration.ofSeconds(10);

@@ -12,10 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 /** Three load balancers in simulated time. Version 1.0.0 serves, and 2.0.0 waits. */
-@Timeout(60)
 class RolloutPartitionTest {
     private final SimulatedSite site = new SimulatedSite(1, "1.0.0", "2.0.0");
     private final SimulatedFleet fleet = site.fleet;

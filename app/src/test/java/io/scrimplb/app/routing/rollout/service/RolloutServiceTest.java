@@ -34,11 +34,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Load balancers with real control loops, which serve the versions 1.0.0 and 1.0.1 of one application. */
-@Timeout(60)
 final class RolloutServiceTest {
     @TempDir
     Path directory;

@@ -1,0 +1,29 @@
+package io.scrimplb.testing;
+
+/**
+ * The JUnit tags that move a test from {@code mvn verify} to a part of {@code .ci/full}, as in
+ * {@code @Tag(Part.TIMING)}. A test without a tag runs in {@code mvn verify}.
+ *
+ * <p>A tag on a class also applies to its subclasses and nested classes. A test with two tags runs in both parts.
+ */
+public final class Part {
+    /** Runs third-party clients and servers, such as nginx, git, PostgreSQL or Podman. */
+    public static final String PROGRAMS = "programs";
+
+    /** Drives Chromium. */
+    public static final String BROWSERS = "browsers";
+
+    /** Builds hosts in network namespaces, usually to break the links between them. */
+    public static final String NETWORK = "network";
+
+    /** Puts the product under heavy or hostile load, or measures its memory. */
+    public static final String FLOODS = "floods";
+
+    /** Depends on how quickly something happens in real time, and therefore needs a quiet machine. */
+    public static final String TIMING = "timing";
+
+    /** Fits no other part, but takes too long to run after every change. */
+    public static final String SCENARIOS = "scenarios";
+
+    private Part() {}
+}
