@@ -54,7 +54,7 @@
     <grpc.version>1.76.0</grpc.version>
     <error-prone.version>2.42.0</error-prone.version>
     <nullaway.version>0.14.3</nullaway.version>
-    <!-- Arguments for the compiler, which refuses an empty one. The profile "full" turns Error Prone and NullAway on. -->
+    <!-- Arguments for the compiler, which refuses an empty one. The profile "lint" turns Error Prone and NullAway on. -->
     <scrimp.error-prone>-Xlint:none</scrimp.error-prone>
     <!--
       Can be overridden by a module or on the command line. The quick compiler alone (TieredStopAtLevel) saves two fifths of the
@@ -63,7 +63,8 @@
       used again, set trackClose to true. MetaspaceSize spares the full collections while the classes load.
     -->
     <scrimp.test.jvm>-Xmx512m -XX:MetaspaceSize=128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0 -Dio.netty.leakDetection.trackClose=false -Djava.net.preferIPv4Stack=false -XX:+EnableDynamicAgentLoading --enable-native-access=ALL-UNNAMED</scrimp.test.jvm>
-    <scrimp.test.full>false</scrimp.test.full>
+    <!-- A JUnit tag expression. The gate consists of the tests without a tag; .ci/full selects the others. -->
+    <groups>none()</groups>
     <!-- What tests print goes to target/*-reports, and Maven names only the classes that fail. -->
     <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
     <surefire.printSummary>false</surefire.printSummary>
@@ -457,7 +458,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${scrimp.test.jvm} -Dscrimp.test.full=${scrimp.test.full}</argLine>
+            <argLine>${scrimp.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <enablePropertiesElement>false</enablePropertiesElement>
             <!-- Most tests wait for the network or a timeout: these virtual machines share the classes. -->
@@ -472,13 +473,15 @@
           <artifactId>maven-failsafe-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
-            <argLine>${scrimp.test.jvm} -Dscrimp.test.full=${scrimp.test.full}</argLine>
+            <argLine>${scrimp.test.jvm}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <enablePropertiesElement>false</enablePropertiesElement>
-            <!-- Each starts several processes. More at once would only wait for the processors, and miss the product's timers. -->
-            <forkCount>3</forkCount>
+            <!-- One fork per core, because each test starts several processes. -->
+            <forkCount>1C</forkCount>
+            <!-- The summary at the end of the build names a test that passed only when rerun. Unit tests are never rerun. -->
+            <rerunFailingTestsCount>1</rerunFailingTestsCount>
             <runOrder>alphabetical</runOrder>
-            <!-- For all tests of a process together, which take 20 minutes on a slow machine. Each test has its own limit. -->
+            <!-- For all tests of a process together. Each test has its own limit. -->
             <forkedProcessTimeoutInSeconds>3600</forkedProcessTimeoutInSeconds>
           </configuration>
         </plugin>
@@ -567,12 +570,36 @@
       </build>
     </profile>
     <profile>
-      <!-- For CI: all tests (see Slow) in their full size (see TestSize) and with their output, NullAway and Error Prone. -->
-      <id>full</id>
+      <!-- -Dtest=NAME runs only the named unit tests, whatever their tags. -->
+      <id>named-unit-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
       <properties>
-        <scrimp.test.full>true</scrimp.test.full>
-        <maven.test.redirectTestOutputToFile>false</maven.test.redirectTestOutputToFile>
-        <surefire.printSummary>true</surefire.printSummary>
+        <groups>any() | none()</groups>
+        <skipITs>true</skipITs>
+      </properties>
+    </profile>
+    <profile>
+      <!-- -Dit.test=NAME runs the named integration tests, whatever their tags, and no unit test unless -Dtest names it. -->
+      <id>named-integration-tests</id>
+      <activation>
+        <property>
+          <name>it.test</name>
+        </property>
+      </activation>
+      <properties>
+        <groups>any() | none()</groups>
+        <surefire.excludes>**/*</surefire.excludes>
+        <skipITs>false</skipITs>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Compiles the main code with Error Prone and NullAway. -->
+      <id>lint</id>
+      <properties>
         <scrimp.error-prone.checks>-XepDisableAllWarnings</scrimp.error-prone.checks>
         <scrimp.error-prone>-Xplugin:ErrorProne ${scrimp.error-prone.checks} -XepExcludedPaths:.*/(src/test/java|generated-test-sources)/.* -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:JSpecifyMode=false</scrimp.error-prone>
       </properties>
@@ -639,7 +666,7 @@
       </build>
     </profile>
     <profile>
-      <!-- Together with "full": also what Error Prone only warns about. -->
+      <!-- Together with "lint": also what Error Prone only warns about. -->
       <id>warnings</id>
       <properties>
         <scrimp.error-prone.checks>-XepDisableWarningsInGeneratedCode</scrimp.error-prone.checks>

@@ -317,7 +317,7 @@
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
           <execution>
-            <!-- The last step of the last module says which tests were skipped, and why. -->
+            <!-- The last step of the last module says which tests were skipped, and which were flaky. -->
             <id>summary</id>
             <phase>verify</phase>
             <goals>

@@ -25,9 +25,13 @@ jobs:
     needs: version
     uses: ./.github/workflows/tests.yml
 
+  full:
+    needs: version
+    uses: ./.github/workflows/nightly.yml
+
   # After the tests, so that nothing that they download can replace an uploaded file.
   build:
-    needs: tests
+    needs: [tests, full]
     strategy:
       matrix:
         include:

@@ -1,8 +1,8 @@
 package io.scrimplb.testing;
 
 /**
- * How many rounds, requests or bytes a test takes. {@code mvn verify} takes the small size. {@code mvn verify -Pfull},
- * which CI runs, takes the full size, and so finds rarer faults.
+ * How many rounds, requests or bytes a test takes. {@code mvn verify} takes the small size. {@code .ci/full} sets
+ * {@code -Dscrimp.test.full=true} to take the full size, which finds rarer bugs.
  *
  * <p>Use it where more makes a fault more likely to show. If a size must exceed a limit, both values must.
  */
