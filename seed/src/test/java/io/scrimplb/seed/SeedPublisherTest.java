@@ -18,7 +18,6 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(20)
 final class SeedPublisherTest {
     private static final PushSchedule MINUTE = new PushSchedule(Duration.ofSeconds(60), Duration.ofSeconds(5));
     private final VirtualTimer timer = new VirtualTimer();
@@ -238,7 +237,7 @@ final class SeedPublisherTest {
         SeedPublisher publisher = SeedPublisher.start(
                         store, () -> new Seed("a", 9999, null), MINUTE, (provider, result) -> results.add(result))
                 .orElseThrow();
-        await().atMost(Duration.ofSeconds(10)).until(() -> results.contains(PushResult.OK));
+        await().until(() -> results.contains(PushResult.OK));
         assertThat(addresses()).containsExactly("other", "a");
         assertThat(publisher.withdraw()).isTrue();
         assertThat(addresses()).containsExactly("other");
@@ -257,7 +256,7 @@ final class SeedPublisherTest {
         SeedPublisher publisher = SeedPublisher.start(
                         store, () -> new Seed("a", 9999, null), MINUTE, (provider, result) -> results.add(result))
                 .orElseThrow();
-        await().atMost(Duration.ofSeconds(10)).until(() -> store.reads > 0);
+        await().until(() -> store.reads > 0);
         assertThat(publisher.withdraw()).isFalse();
         hang.countDown();
     }

@@ -45,7 +45,7 @@ public final class LocalHttp implements AutoCloseable {
     /** The first request of a JVM loads hundreds of classes. On a busy machine that takes longer than the limit of some clients. */
     private static void warmUp() throws IOException {
         try (LocalHttp first = new LocalHttp(exchange -> text(exchange, 200, "warm"))) {
-            BoundedHttpClient.direct(Duration.ofMinutes(1))
+            BoundedHttpClient.direct(Patience.PATIENCE)
                     .send(HttpRequest.newBuilder(URI.create(first.url())).build());
         }
     }

@@ -37,7 +37,7 @@ class ContainerServiceTest {
             }
             engine.run(ScriptedEngine.container("other", "127.0.0.1", 9, "scrimp.domains=other.test"));
             watcher.start((applications, problems) -> {});
-            await().atMost(Duration.ofMinutes(1))
+            await()
                     .until(() -> watcher.containersOf("wiki").size() == 3);
             ContainerService service = new ContainerService(watcher, "wiki");
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.api;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import com.fasterxml.jackson.core.JsonPointer;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -28,7 +29,7 @@ public final class DescribedApi {
     private static final List<String> ORDER = List.of("put", "patch", "post", "get", "delete");
 
     private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(5)).build();
+            HttpClient.newBuilder().connectTimeout(PATIENCE).build();
     private final URI address;
     private final ObjectNode document;
     /** Values of earlier answers that later requests need, such as the id of a revision. */
@@ -169,7 +170,7 @@ public final class DescribedApi {
             throws IOException, InterruptedException {
         return http.send(
                 HttpRequest.newBuilder(address.resolve(target))
-                        .timeout(Duration.ofSeconds(15))
+                        .timeout(PATIENCE)
                         .method(
                                 method,
                                 body == null

@@ -1,5 +1,6 @@
 package io.scrimplb.app.api;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.admin.AdminServer;
@@ -128,7 +129,7 @@ class DrainResourcesTest {
     private String ask(String method, String path, String headers) throws IOException {
         try (Socket socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout(PATIENCE_MILLIS);
             socket.getOutputStream()
                     .write((method + " " + path + " HTTP/1.1\r\nConnection: close\r\n" + headers + "\r\n\r\n")
                             .getBytes(StandardCharsets.ISO_8859_1));

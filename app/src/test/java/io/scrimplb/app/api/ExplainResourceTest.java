@@ -1,5 +1,6 @@
 package io.scrimplb.app.api;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -67,7 +68,7 @@ class ExplainResourceTest {
         await().until(() -> other.getState() == Thread.State.BLOCKED);
         end.countDown();
         other.join();
-        assertThat(one).failsWithin(Duration.ofSeconds(10));
+        assertThat(one).failsWithin(PATIENCE);
     }
 
     private static Reply ask(ExplainResource resource, String client) {

@@ -1,5 +1,6 @@
 package io.scrimplb.app.api;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,7 +21,7 @@ final class LogLevelTest {
         boolean before = KNOWN.isDebugEnabled();
         boolean library = LIBRARY.isTraceEnabled();
 
-        assertThat(level.set(Level.TRACE, Duration.ofMinutes(1))).isTrue();
+        assertThat(level.set(Level.TRACE, NEVER)).isTrue();
 
         assertThat(KNOWN.isTraceEnabled()).isTrue();
         assertThat(LoggerFactory.getLogger("io.scrimplb.test.later").isTraceEnabled())
@@ -30,7 +31,7 @@ final class LogLevelTest {
         // Only now is the end near, so that it cannot come before the assertions above. The later logger sees two
         // changes.
         level.set(Level.TRACE, Duration.ofMillis(50));
-        await().atMost(Duration.ofSeconds(10)).until(() -> level.end().isEmpty());
+        await().until(() -> level.end().isEmpty());
         assertThat(KNOWN.isDebugEnabled()).isEqualTo(before);
         assertThat(LoggerFactory.getLogger("io.scrimplb.test.later").isTraceEnabled())
                 .isFalse();
@@ -39,8 +40,8 @@ final class LogLevelTest {
     @Test
     void aLaterChangeReplacesTheEarlierOneWithItsEnd() {
         level.set(Level.TRACE, Duration.ofMillis(50));
-        level.set(Level.ERROR, Duration.ofMinutes(1));
-        await().during(Duration.ofMillis(200)).atMost(Duration.ofSeconds(10)).until(() -> !KNOWN.isWarnEnabled());
+        level.set(Level.ERROR, NEVER);
+        await().during(Duration.ofMillis(200)).until(() -> !KNOWN.isWarnEnabled());
 
         level.reset();
 

@@ -23,8 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 class CertificateFileWatcherTest {
     private static final Duration LOOK = Duration.ofMillis(20);
-    /** Enough for many looks at the files. */
-    private static final Duration SOON = Duration.ofSeconds(20);
 
     @TempDir
     Path directory;
@@ -65,7 +63,7 @@ class CertificateFileWatcherTest {
     }
 
     private void awaitLeaf(X509Certificate leaf) {
-        await().atMost(SOON).until(() -> leaf(registry.material()).equals(Optional.of(leaf)));
+        await().until(() -> leaf(registry.material()).equals(Optional.of(leaf)));
     }
 
     private String problem() {
@@ -73,7 +71,7 @@ class CertificateFileWatcherTest {
     }
 
     private void awaitProblem(String words) {
-        await().atMost(SOON).until(() -> problem().contains(words));
+        await().until(() -> problem().contains(words));
     }
 
     @Test
@@ -116,7 +114,7 @@ class CertificateFileWatcherTest {
 
         Files.delete(chain);
         Files.writeString(chain, first.chainPem());
-        await().atMost(SOON).until(() -> problem().isEmpty());
+        await().until(() -> problem().isEmpty());
         assertThat(told).containsExactly(Optional.of(first.leaf()));
     }
 
@@ -197,7 +195,7 @@ class CertificateFileWatcherTest {
                     CertificateSource.ACME,
                     List.of(CertificateEntry.of(new CertificateSpec(
                             "late.example.com", issued.chain(), issued.pair().getPrivate()))));
-            await().atMost(SOON)
+            await()
                     .until(() -> !log.lines("certificate late.example.com: expires at")
                             .isEmpty());
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.app.cli;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -43,7 +45,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scrimp add}, {@code remove} and {@code reload}, with a load balancer and a backend in this JVM. */
 class ApplicationCommandsTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(180);
     private static final String TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
     @TempDir
@@ -92,7 +93,7 @@ class ApplicationCommandsTest {
         balancer = LoadBalancer.start(
                 load(file, Role.LOAD_BALANCER), new ListenDefaults(InetAddress.getLoopbackAddress(), port, 0));
         running.push(balancer);
-        await().atMost(PATIENCE).until(() -> balancer.notReady().isEmpty());
+        await().until(() -> balancer.notReady().isEmpty());
     }
 
     private Backend backend(String settings) throws Exception {
@@ -119,9 +120,9 @@ class ApplicationCommandsTest {
         assertThat(get("/wiki")).isEqualTo("wiki");
 
         assertThat(scrimp("remove", "wiki")).isEqualTo("0 removed wiki\nnote: wiki loses " + url + " to site");
-        await().atMost(PATIENCE).until(() -> get("/wiki").equals("site"));
+        await().until(() -> get("/wiki").equals("site"));
         // The status changes after the routes.
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> balancer.status().registry().applications().size() == 1);
         assertThat(balancer.status().registry().members()).hasSize(1);
         assertThat(scrimp("remove", "wiki")).startsWith("1 ").contains("has no application wiki");
@@ -150,13 +151,13 @@ class ApplicationCommandsTest {
                                 PATIENCE)
                         .ok())
                 .isTrue();
-        await().atMost(PATIENCE).until(() -> !get("/admin").equals("wiki"));
+        await().until(() -> !get("/admin").equals("wiki"));
 
         assertThat(scrimp("remove", "wiki"))
                 .startsWith("1 ")
                 .contains("/admin to site, which lacks its allow list; add --yes");
         assertThat(scrimp("remove", "--yes", "wiki")).startsWith("0 ");
-        await().atMost(PATIENCE).until(() -> get("/admin").equals("site"));
+        await().until(() -> get("/admin").equals("site"));
     }
 
     @Test
@@ -179,7 +180,7 @@ class ApplicationCommandsTest {
     void whatIsInTheWayIsNamedAndNothingIsSaved() throws Exception {
         Files.writeString(
                 apps.resolve("blog.scrimp.yaml"), "{name: blog, port: " + wiki + ", domains: a.test, paths: /blog}");
-        await().atMost(PATIENCE).until(() -> get("/blog").equals("wiki"));
+        await().until(() -> get("/blog").equals("wiki"));
 
         assertThat(scrimp("add", "site=" + wiki + ",b.test")).startsWith("1 ").contains("lb.yaml:8");
         assertThat(scrimp("add", "other=" + wiki + ",a.test"))
@@ -214,9 +215,9 @@ class ApplicationCommandsTest {
                 - {name: blog, port: %1$d, domains: a.test, paths: /blog}
                 - {name: wiki, port: %1$d, domains: a.test, paths: /wiki}""".formatted(wiki));
 
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> get("/blog").equals("wiki") && get("/wiki").equals("wiki"));
-        await().atMost(PATIENCE)
+        await()
                 .untilAsserted(() -> assertThat(scrimp("status", "--json"))
                         .contains("start the process without that flag", "run 'scrimp remove wiki'")
                         .doesNotContain("is skipped"));
@@ -254,7 +255,7 @@ class ApplicationCommandsTest {
 
         assertThat(get("/page")).isEqualTo("site");
 
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> Files.exists(log) && Files.readString(log).contains("\"path\":\"/page\""));
     }
 
@@ -278,11 +279,11 @@ class ApplicationCommandsTest {
     void anApplicationOfABackendThatOnlySharesTheNameTakesNoRouteAway() throws Exception {
         Files.writeString(
                 apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin}");
-        await().atMost(PATIENCE).until(() -> get("/admin").equals("wiki"));
+        await().until(() -> get("/admin").equals("wiki"));
 
         backend("applications: [{name: admin, port: " + site + ", domains: b.test}, {name: later, port: " + wiki
                 + ", domains: a.test, paths: /later}]");
-        await().atMost(PATIENCE).until(() -> get("/later").equals("wiki"));
+        await().until(() -> get("/later").equals("wiki"));
 
         assertThat(scrimp("add", "admin=" + wiki + ",c.test")).contains("admin.scrimp.yaml");
         assertThat(balancer.status().registry().applications())
@@ -299,7 +300,7 @@ class ApplicationCommandsTest {
         assertThat(get("/pages/")).isEqualTo("page");
         Path admin = Files.writeString(
                 apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin}");
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> get("/admin").equals("wiki")
                         && balancer.status().registry().applications().size() == 3);
 
@@ -322,14 +323,14 @@ class ApplicationCommandsTest {
         assertThat(scrimp("reload"))
                 .startsWith("0 only partly in force; these changes need a restart: cluster-name\n")
                 .contains("--replace");
-        await().atMost(PATIENCE).until(() -> get("/wiki").equals("wiki"));
+        await().until(() -> get("/wiki").equals("wiki"));
 
         configure("nonsense: 1");
         assertThat(scrimp("reload")).startsWith("3 ").contains("nonsense");
 
         configure("");
         assertThat(scrimp("reload")).isEqualTo("0 reloaded");
-        await().atMost(PATIENCE).until(() -> get("/wiki").equals("site"));
+        await().until(() -> get("/wiki").equals("site"));
     }
 
     @Test
@@ -341,7 +342,7 @@ class ApplicationCommandsTest {
             "--admin-address",
             "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort()
         };
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> balancer.status().registry().members().size() == 2
                         && balancer.status().settled());
 
@@ -359,7 +360,7 @@ class ApplicationCommandsTest {
                                 PATIENCE)
                         .ok())
                 .isTrue();
-        await().atMost(PATIENCE).until(() -> !get("/").equals("site"));
+        await().until(() -> !get("/").equals("site"));
         assertThat(run(there, "add", "wiki=" + wiki + ",a.test/wiki"))
                 .startsWith("1 ")
                 .contains("site loses", "which lacks its allow list");
@@ -381,7 +382,7 @@ class ApplicationCommandsTest {
                                 "{applications: [{name: docs, port: " + wiki + ", domains: a.test, paths: /docs}]}"));
         assertThat(run(there, "reload")).isEqualTo("0 reloaded");
         assertThat(run(there, "remove", "wiki")).startsWith("0 ");
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> get("/wiki").equals("site") && get("/docs").equals("wiki"));
     }
 
@@ -389,13 +390,13 @@ class ApplicationCommandsTest {
     void whatBothRolesReadIsOfferedOnceAndPassesToTheLoadBalancerWhenTheBackendEnds() throws Exception {
         Files.writeString(
                 apps.resolve("wiki.scrimp.yaml"), "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
-        await().atMost(PATIENCE).until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
+        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
 
         Backend backend = backend("application-config-dir: " + apps);
-        await().atMost(PATIENCE).until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
+        await().until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
 
         backend.close();
-        await().atMost(PATIENCE).until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
+        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
     }
 
     @Test
@@ -403,16 +404,16 @@ class ApplicationCommandsTest {
         int stopped = RefusingAddress.portForLater();
         Path definition = apps.resolve("wiki.scrimp.yaml");
         Files.writeString(definition, "{name: wiki, port: " + stopped + ", domains: a.test, paths: /wiki}");
-        await().atMost(PATIENCE).until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
+        await().until(() -> offeringWiki().equals(List.of(Role.LOAD_BALANCER)));
         assertThat(scrimp("deploy", "wiki", "--to", "" + wiki)).startsWith("0 ");
 
         backend("application-config-dir: " + apps);
-        await().atMost(PATIENCE).until(() -> offeringWiki().size() == 2);
-        await().atMost(PATIENCE).until(() -> scrimp("status").contains("was deployed to " + wiki));
+        await().until(() -> offeringWiki().size() == 2);
+        await().until(() -> scrimp("status").contains("was deployed to " + wiki));
         assertThat(get("/wiki")).isEqualTo("wiki");
 
         Files.writeString(definition, "{name: wiki, port: " + wiki + ", domains: a.test, paths: /wiki}");
-        await().atMost(PATIENCE).until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
+        await().until(() -> offeringWiki().equals(List.of(Role.BACKEND)));
     }
 
     @Test
@@ -475,7 +476,7 @@ class ApplicationCommandsTest {
 
     private String get(String path) throws IOException {
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout((int) PATIENCE.toMillis());
+            socket.setSoTimeout(PATIENCE_MILLIS);
             socket.getOutputStream()
                     .write(("GET " + path + " HTTP/1.1\r\nHost: a.test\r\nConnection: close\r\n\r\n")
                             .getBytes(StandardCharsets.UTF_8));

@@ -1,5 +1,6 @@
 package io.scrimplb.app.cli;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -85,7 +86,7 @@ class ProcessSearchTest {
     }
 
     private static AdminClient.Reply who(AdminClient client) throws IOException {
-        return client.send("POST", "/api/v1/who", "", Duration.ofSeconds(30));
+        return client.send("POST", "/api/v1/who", "", PATIENCE);
     }
 
     private String asked(LoadedConfig config) throws IOException {

@@ -186,7 +186,6 @@ class ApplicationDirectoryTest {
     }
 
     @Test
-    @Timeout(10)
     void skipsPipesAndDirectoriesAtOnce() throws Exception {
         makePipe(directory.resolve("a.scrimp.json"));
         Files.createDirectory(directory.resolve("b.scrimp.json"));
@@ -256,7 +255,6 @@ class ApplicationDirectoryTest {
     }
 
     @Test
-    @Timeout(10)
     void anInvalidAuthorityFileIsNotDescribed(@TempDir Path elsewhere) throws Exception {
         Path key = Files.writeString(
                 elsewhere.resolve("key.pem"), "-----BEGIN PRIVATE KEY-----\nsecret!\n-----END PRIVATE KEY-----\n");

@@ -22,11 +22,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Uses real files and the real clock. A change is reported within two seconds; the tests allow more for a busy machine.
- */
+/** Uses real files and the real clock. */
 class ApplicationDirectoryWatcherTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(15);
 
     @TempDir
     Path directory;
@@ -61,7 +58,7 @@ class ApplicationDirectoryWatcherTest {
         try (var files = new SavedStates(new StateDirectory(state), Worker::named);
                 var running = ApplicationDirectoryWatcher.start(
                         new ApplicationDirectory(directory), Optional.of(files), readings::add)) {
-            await().atMost(Duration.ofSeconds(20)).until(done);
+            await().until(done);
         }
         return readings.get(0);
     }
@@ -88,11 +85,11 @@ class ApplicationDirectoryWatcherTest {
         watch(directory);
 
         write("a.scrimp.json", "a", 1);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).containsExactly("a"));
+        await().untilAsserted(() -> assertThat(names()).containsExactly("a"));
         write("a.scrimp.json", "b", 2);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).containsExactly("b"));
+        await().untilAsserted(() -> assertThat(names()).containsExactly("b"));
         Files.delete(directory.resolve("a.scrimp.json"));
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).isEmpty());
+        await().untilAsserted(() -> assertThat(names()).isEmpty());
         assertThat(told).hasSize(4);
     }
 
@@ -104,7 +101,7 @@ class ApplicationDirectoryWatcherTest {
         write("a.tmp", "b", 2);
         Files.move(directory.resolve("a.tmp"), directory.resolve("a.scrimp.json"), StandardCopyOption.ATOMIC_MOVE);
 
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).containsExactly("b"));
+        await().untilAsserted(() -> assertThat(names()).containsExactly("b"));
     }
 
     @Test
@@ -114,7 +111,7 @@ class ApplicationDirectoryWatcherTest {
 
         Files.writeString(directory.resolve("b.scrimp.json"), "{");
 
-        await().atMost(PATIENCE)
+        await()
                 .untilAsserted(() -> assertThat(last().problems()).hasSize(1));
         assertThat(names()).containsExactly("a");
         assertThat(told).hasSize(2);
@@ -129,7 +126,7 @@ class ApplicationDirectoryWatcherTest {
                 directory.resolve("a.scrimp.json"), FileTime.from(Instant.now().minusSeconds(60)));
         write("b.scrimp.json", "b", 2);
 
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
+        await().untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
         assertThat(told).hasSize(2);
     }
 
@@ -142,11 +139,11 @@ class ApplicationDirectoryWatcherTest {
         for (int i = 0; i < 2; i++) {
             Files.createDirectory(later);
             Files.writeString(later.resolve("a.scrimp.json"), application("a", 1));
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).containsExactly("a"));
+            await().untilAsserted(() -> assertThat(names()).containsExactly("a"));
             Files.delete(later.resolve("a.scrimp.json"));
-            await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).isEmpty());
+            await().untilAsserted(() -> assertThat(names()).isEmpty());
             Files.delete(later);
-            await().atMost(PATIENCE)
+            await()
                     .untilAsserted(() -> assertThat(last().problems()).hasSize(1));
         }
     }
@@ -161,9 +158,9 @@ class ApplicationDirectoryWatcherTest {
         });
 
         write("a.scrimp.json", "a", 1);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).containsExactly("a"));
+        await().untilAsserted(() -> assertThat(names()).containsExactly("a"));
         write("b.scrimp.json", "b", 2);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
+        await().untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
     }
 
     @Test
@@ -178,7 +175,7 @@ class ApplicationDirectoryWatcherTest {
         });
 
         write("a.scrimp.json", "a", 1);
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(taken).hasSize(2));
+        await().untilAsserted(() -> assertThat(taken).hasSize(2));
         assertThat(told.get(2)).isEqualTo(told.get(1));
     }
 

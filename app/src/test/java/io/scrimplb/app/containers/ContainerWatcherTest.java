@@ -1,5 +1,8 @@
 package io.scrimplb.app.containers;
 
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static io.scrimplb.app.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -32,7 +35,6 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 final class ContainerWatcherTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(100);
     private static final String BLOG = "scrimp.domains=blog.test";
 
     @TempDir
@@ -98,18 +100,18 @@ final class ContainerWatcherTest {
     }
 
     private void awaitAnnounced(String... identities) {
-        await().atMost(PATIENCE)
+        await()
                 .untilAsserted(() -> assertThat(announced).last().isEqualTo(List.of(identities)));
     }
 
     private void awaitProblem(String words) {
-        await().atMost(PATIENCE).untilAsserted(() -> assertThat(problems).anyMatch(line -> line.contains(words)));
+        await().untilAsserted(() -> assertThat(problems).anyMatch(line -> line.contains(words)));
     }
 
     /** Returns when all earlier events have had their effect. */
     private void settle(String name) {
         engine.run(container(name, "127.0.0.1", port, "scrimp.domains=" + name + ".test"));
-        await().atMost(PATIENCE)
+        await()
                 .until(() ->
                         applications.stream().anyMatch(one -> one.name().equals(name) && one.applicationPort() != 0));
     }
@@ -182,6 +184,13 @@ final class ContainerWatcherTest {
         engine.state("web-1", "exited", "die");
         engine.start("web-1");
         awaitAnnounced("blog-web/web-1", "reloaded/reloaded", "still-running/still-running");
+    }
+
+    /** A signal is forgotten after two minutes, which would also bring the container back. */
+    @Test
+    @Tag(Part.TIMING)
+    void aRestartedContainerDoesNotWaitForItsSignalToExpire() {
+        assertTimeout(Duration.ofSeconds(100), this::aContainerGetsNoRequestsFromItsSignalUntilItsNextStart);
     }
 
     @Test

@@ -55,7 +55,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class LocalApplicationsTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;
@@ -117,7 +116,7 @@ final class LocalApplicationsTest {
                 assertThat(ask(port, "GET /").status()).isEqualTo(502);
                 assertThat(local.failing()).isEmpty();
             } else {
-                await().atMost(PATIENCE)
+                await()
                         .untilAsserted(() -> assertThatThrownBy(() -> new Socket("127.0.0.1", port).close())
                                 .isInstanceOf(ConnectException.class));
             }
@@ -126,7 +125,7 @@ final class LocalApplicationsTest {
 
             local.hold(Set.of());
 
-            await().atMost(PATIENCE).until(() -> !log.lines("application held").isEmpty());
+            await().until(() -> !log.lines("application held").isEmpty());
             assertThat(local.problems()).hasSize(1);
         }
     }
@@ -203,7 +202,7 @@ final class LocalApplicationsTest {
     void thePortOfASocketRefusesConnectionsWhileNothingListensThere() throws IOException {
         int port = local.serve(Map.of("a", socket())).get("a");
 
-        await().atMost(PATIENCE).until(() -> refuses(port));
+        await().until(() -> refuses(port));
         assertThat(local.problems())
                 .singleElement()
                 .extracting(Problem::message)
@@ -211,17 +210,17 @@ final class LocalApplicationsTest {
                 .contains("unix:" + directory.resolve("s"));
 
         try (ServerSocketChannel application = listen()) {
-            await().atMost(PATIENCE)
+            await()
                     .until(() -> !refuses(port) && local.problems().isEmpty());
         }
         // The file of the socket is still there.
-        await().atMost(PATIENCE).until(() -> refuses(port));
+        await().until(() -> refuses(port));
     }
 
     @Test
     void nobodyCanTakeThePortWhileItsApplicationHasStopped() throws IOException {
         int port = local.serve(Map.of("a", socket())).get("a");
-        await().atMost(PATIENCE).until(() -> refuses(port));
+        await().until(() -> refuses(port));
 
         try (ServerSocket thief = new ServerSocket()) {
             thief.setReuseAddress(true);
@@ -270,7 +269,7 @@ final class LocalApplicationsTest {
         Path moved = Files.move(directory.resolve("site"), directory.resolve("moved"));
         local.serve(Map.of("site", site, "api", socket(), "fine", files("fine")));
 
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> local.failing().stream()
                         .map(Application::nameIn)
                         .sorted()
@@ -279,7 +278,7 @@ final class LocalApplicationsTest {
 
         Files.move(moved, directory.resolve("site"));
         try (ServerSocketChannel application = listen()) {
-            await().atMost(PATIENCE).until(() -> local.failing().isEmpty());
+            await().until(() -> local.failing().isEmpty());
         }
     }
 
@@ -312,7 +311,7 @@ final class LocalApplicationsTest {
             int port = local.serve(Map.of("a", new LocalTarget.UnixSocket(link, AllowedDirs.of(List.of(allowed)))))
                     .get("a");
 
-            await().atMost(PATIENCE).until(() -> refuses(port));
+            await().until(() -> refuses(port));
             foreign.configureBlocking(false);
             assertThat(foreign.accept()).isNull();
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.local;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import java.io.BufferedInputStream;
@@ -17,7 +18,6 @@ import java.util.stream.Stream;
 /** A client that sends its bytes as they are, which libraries do not. Each character stands for one byte. */
 public final class RawHttp implements AutoCloseable {
 
-    private static final int PATIENCE_MILLIS = 180_000;
 
     private final Socket socket = new Socket();
     private final InputStream in;

@@ -1,5 +1,6 @@
 package io.scrimplb.app.process;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.ConnectProbe.Result;
@@ -26,7 +27,7 @@ class ConnectProbeTest {
             InetSocketAddress unknown = InetSocketAddress.createUnresolved("nowhere.invalid", 80);
 
             Map<InetSocketAddress, Result> results =
-                    ConnectProbe.connect(List.of(open, closed, unknown), Duration.ofSeconds(10));
+                    ConnectProbe.connect(List.of(open, closed, unknown), PATIENCE);
 
             assertThat(results)
                     .containsExactly(

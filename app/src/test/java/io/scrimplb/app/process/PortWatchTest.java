@@ -1,5 +1,6 @@
 package io.scrimplb.app.process;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.routing.EndpointProblems;
@@ -101,7 +102,7 @@ final class PortWatchTest {
         try (ServerSocketChannel server = listen(address)) {
             int seen = 0;
             for (int i = 0; i < 40; i++) {
-                assertThat(ConnectProbe.connect(List.of(address), Duration.ofSeconds(30)))
+                assertThat(ConnectProbe.connect(List.of(address), PATIENCE))
                         .containsValue(ConnectProbe.Result.OPEN);
                 try (SocketChannel accepted = server.accept()) {
                     seen += accepted == null ? 0 : 1;

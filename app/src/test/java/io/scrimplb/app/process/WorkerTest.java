@@ -1,5 +1,6 @@
 package io.scrimplb.app.process;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -77,7 +78,7 @@ final class WorkerTest {
         worker.after(Duration.ofHours(1), () -> done.add("later"));
         worker.execute(() -> done.add("due"));
 
-        assertThat(worker.close(Duration.ofSeconds(20))).isTrue();
+        assertThat(worker.close(PATIENCE)).isTrue();
         worker.execute(() -> done.add("too late"));
 
         assertThat(done).containsExactly("due");

@@ -126,7 +126,7 @@ class SavedBackendsTest {
     }
 
     private void awaitFile() {
-        await().atMost(Duration.ofSeconds(30)).until(() -> Files.exists(state.resolve("cluster/backends.json")));
+        await().until(() -> Files.exists(state.resolve("cluster/backends.json")));
     }
 
     @Test

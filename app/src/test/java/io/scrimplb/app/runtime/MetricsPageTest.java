@@ -1,5 +1,7 @@
 package io.scrimplb.app.runtime;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.GeneratedPage;
@@ -203,11 +205,13 @@ class MetricsPageTest {
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void prometheusFindsNoFaultInAScrape() throws Exception {
         assertThat(promtool(scrape(), "check", "metrics")).isEmpty();
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void theAlertRulesFireWhenSomethingIsBroken() throws Exception {
         assertThat(promtool("", "test", "rules", "src/test/resources/prometheus-rules-test.yml"))
                 .contains("SUCCESS");

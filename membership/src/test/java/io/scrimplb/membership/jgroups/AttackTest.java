@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.testing.TestSize;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -20,9 +22,10 @@ import org.junit.jupiter.api.AfterEach;
 abstract class AttackTest extends ClusterTest {
     /**
      * Time in which both load balancers must know a new backend during an attack. The goal is 2 s, which an otherwise
-     * idle machine easily reaches; the test prints the time.
+     * idle machine easily reaches; the test prints the time. The limit applies only in {@code .ci/full}, which runs on
+     * a quiet machine.
      */
-    static final Duration JOIN = Duration.ofSeconds(8);
+    static final Duration JOIN = Duration.ofMillis(TestSize.of(PATIENCE_MILLIS, 8_000));
 
     final ClusterSecret secret = ClusterSecret.generate();
     final List<RawPeer> attackers = new ArrayList<>();
@@ -110,7 +113,7 @@ abstract class AttackTest extends ClusterTest {
         assertThat(millis).isLessThan(JOIN.toMillis());
         fresh.membership().close();
         for (Node node : List.of(lb1, lb2, web1, web2)) {
-            await().atMost(SOON)
+            await()
                     .until(() -> node.membership().view().member(fresh.id()).isEmpty());
         }
         everybodySeesEverybody();

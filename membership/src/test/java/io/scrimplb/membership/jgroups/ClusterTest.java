@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import io.scrimplb.testing.TestSize;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -35,8 +37,8 @@ import org.junit.jupiter.api.AfterEach;
 
 /** Base class: a cluster on the loopback interface in this process, closed after each test. */
 abstract class ClusterTest {
-    /** Much longer than anything takes, because the machine may be busy. */
-    static final Duration SOON = Duration.ofSeconds(60);
+    /** Members repeat their queries about once a minute, which can hide a bug, so {@code .ci/full} waits no longer. */
+    static final Duration LIMIT = Duration.ofMillis(TestSize.of(PATIENCE_MILLIS, 60_000));
 
     /** A member and the events that it got. */
     record Node(JGroupsMembership membership, RecordedEvents told) {
@@ -138,15 +140,14 @@ abstract class ClusterTest {
     static void awaitMembers(int count, Node... nodes) {
         for (Node node : nodes) {
             await(node.membership().view().self().name() + " sees " + count)
-                    .atMost(SOON)
-                    .pollInterval(Duration.ofMillis(5))
+                    .atMost(LIMIT).pollInterval(Duration.ofMillis(5))
                     .until(() -> node.members() == count);
         }
     }
 
     static void awaitAnnounced(Node loadBalancer, Node backend, Announcement announcement) {
-        await().atMost(SOON)
-                .pollInterval(Duration.ofMillis(5))
+        await()
+                .atMost(LIMIT).pollInterval(Duration.ofMillis(5))
                 .untilAsserted(() -> assertThat(loadBalancer.told().announced.get(backend.id()))
                         .isEqualTo(announcement));
     }
@@ -158,10 +159,10 @@ abstract class ClusterTest {
      * @param announcement one that the load balancer does not have yet
      */
     static void announceAfterAllAnswers(Node loadBalancer, Node backend, Announcement announcement) {
-        await().atMost(SOON).until(() -> loadBalancer.told().announced.containsKey(backend.id()));
+        await().until(() -> loadBalancer.told().announced.containsKey(backend.id()));
         // It asks no more now, and messages keep their order.
         loadBalancer.membership().progress(backend.id(), new DrainProgress(1, Map.of(), Set.of()));
-        await().atMost(SOON).until(() -> backend.told().progress.containsKey(loadBalancer.id()));
+        await().until(() -> backend.told().progress.containsKey(loadBalancer.id()));
         backend.membership().announce(announcement);
         awaitAnnounced(loadBalancer, backend, announcement);
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -18,6 +20,7 @@ import org.junit.jupiter.api.Test;
 
 class DisruptionTest extends ClusterTest {
     @Test
+    @Tag(Part.TIMING)
     void cleanLeaveIsNoticedAtOnce() throws Exception {
         Node lb = loadBalancer("lb");
         Node backend = backend("web-1");
@@ -103,6 +106,17 @@ class DisruptionTest extends ClusterTest {
 
     @Test
     void partitionsMergeAndKnowAllApplicationsAgain() throws Exception {
+        partitionAndMerge();
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void partitionsMergeWithinHalfAMinute() throws Exception {
+        assertThat(partitionAndMerge()).isLessThan(Duration.ofSeconds(30));
+    }
+
+    /** Returns how long the merge took. */
+    private Duration partitionAndMerge() throws Exception {
         Node lb1 = loadBalancer("lb-1");
         Node lb2 = loadBalancer("lb-2");
         Node web1 = backend("web-1");
@@ -118,7 +132,7 @@ class DisruptionTest extends ClusterTest {
         awaitMembers(2, lb1, lb2, web1, web2);
         web2.membership().announce(announcement(2, "shop", "cart"));
         awaitAnnounced(lb2, web2, announcement(2, "shop", "cart"));
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() -> assertThat(lb1.told().announced).doesNotContainKey(web2.id()));
 
         long started = System.nanoTime();
@@ -129,13 +143,14 @@ class DisruptionTest extends ClusterTest {
         awaitAnnounced(lb2, web1, announcement(1, "blog"));
         long millis = (System.nanoTime() - started) / 1_000_000;
         System.out.println("healed to known again: " + millis + " ms");
-        assertThat(millis).isLessThan(30_000);
         assertThat(lb1.membership().view().members())
                 .extracting(m -> m.role())
                 .containsExactly(Role.LOAD_BALANCER, Role.LOAD_BALANCER, Role.BACKEND, Role.BACKEND);
+        return Duration.ofMillis(millis);
     }
 
     @Test
+    @Tag(Part.TIMING)
     void closingWhileJoiningEndsSoon() throws Exception {
         Node backend = backend("web-1");
 

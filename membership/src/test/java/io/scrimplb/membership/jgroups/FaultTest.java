@@ -55,9 +55,9 @@ class FaultTest extends ClusterTest {
             seeds.publish(lb);
             Node backend = backend("web-1");
             backend.membership().announce(announcement(1, "blog"));
-            await().atMost(SOON).until(() -> announced.contains(announcement(1, "blog")));
+            await().until(() -> announced.contains(announcement(1, "blog")));
             backend.membership().announce(announcement(2, "shop"));
-            await().atMost(SOON).until(() -> announced.contains(announcement(2, "shop")));
+            await().until(() -> announced.contains(announcement(2, "shop")));
         }
         assertThat(log.lines("ERROR MembershipDispatcher"))
                 .as("each fault once")
@@ -95,7 +95,7 @@ class FaultTest extends ClusterTest {
                 .isInstanceOf(NoClassDefFoundError.class);
 
         // The start waits only briefly for the event loop that closes the port.
-        await().atMost(SOON)
+        await()
                 .ignoreException(BindException.class)
                 .untilAsserted(() -> new ServerSocket(port, 1, loopback).close());
     }

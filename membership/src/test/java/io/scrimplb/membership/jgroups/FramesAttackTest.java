@@ -1,12 +1,13 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -65,7 +66,7 @@ class FramesAttackTest extends AttackTest {
         for (byte[] frame : List.of(constructed, serialised, named)) {
             RawPeer peer = insider(lb1, Role.BACKEND, "gadget");
             peer.message(frame);
-            assertThat(peer.closes(5_000)).as("closed").isTrue();
+            assertThat(peer.closesPromptly(5_000)).as("closed").isTrue();
         }
 
         assertThat(HarmfulClass.TRIGGERED.get()).isEqualTo(before + 2);
@@ -75,7 +76,7 @@ class FramesAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Slow
+    @Tag(Part.FLOODS)
     void falseLengthsAllocateNoMemory(boolean secured) throws Exception {
         cluster(secured);
         Map<String, byte[]> frames = new LinkedHashMap<>();
@@ -162,22 +163,22 @@ class FramesAttackTest extends AttackTest {
         for (String text : texts) {
             RawPeer peer = attacker(RawPeer.connect(port(lb1), credentials()));
             peer.frame(1, text.getBytes(StandardCharsets.UTF_8));
-            assertThat(peer.closes(10_000))
+            assertThat(peer.closesPromptly(10_000))
                     .as("closed for " + text.substring(0, Math.min(60, text.length())))
                     .isTrue();
             assertThat(peer.next(0)).as("answer to " + text).isNull();
         }
         RawPeer message = attacker(RawPeer.connect(port(lb1), credentials()));
         message.message(new byte[20]);
-        assertThat(message.closes(10_000)).as("a message before the hello").isTrue();
+        assertThat(message.closesPromptly(10_000)).as("a message before the hello").isTrue();
         RawPeer twice = insider(lb1, Role.BACKEND, "twice");
         twice.hello(credentials(), Role.BACKEND, "twice", "test");
-        assertThat(twice.closes(10_000)).as("a second hello").isTrue();
+        assertThat(twice.closesPromptly(10_000)).as("a second hello").isTrue();
         clusterCarriesOn("control frames, secret " + secured);
     }
 
     @Test
-    @Slow
+    @Tag(Part.TIMING)
     void incompleteFrameClosesTheConnectionAfterItsTimeout() throws Exception {
         cluster(true);
         List<RawPeer> peers = new ArrayList<>();
@@ -203,7 +204,7 @@ class FramesAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Slow
+    @Tag(Part.FLOODS)
     void randomlyChangedMessagesDoNoHarm(boolean secured) throws Exception {
         cluster(secured);
         Random random = new Random(20261127);

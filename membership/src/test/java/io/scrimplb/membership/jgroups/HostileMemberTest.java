@@ -35,7 +35,7 @@ class HostileMemberTest extends ClusterTest {
             say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
         }
 
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() -> assertThat(lb.membership().stats().hostileMessages())
                         // Its own valid announcement may also be refused after so many messages.
                         .isBetween((long) messages.length, messages.length + 1L));
@@ -56,7 +56,7 @@ class HostileMemberTest extends ClusterTest {
         say(hostile, lb, new byte[10 * 1024 * 1024]);
 
         // As many fragments as it may send before the other side acknowledges one.
-        await().atMost(SOON).until(() -> lb.membership().stats().refusedFrames() > 50);
+        await().until(() -> lb.membership().stats().refusedFrames() > 50);
         othersGoOn(lb);
     }
 
@@ -74,7 +74,7 @@ class HostileMemberTest extends ClusterTest {
                 .down(new BytesMessage(target, new byte[BoundedFragments.FRAGMENT_BYTES + 1])
                         .putHeader(fragments.getId(), new FragHeader(1, 0, 2)));
 
-        await().atMost(SOON).until(() -> lb.membership().stats().refusedFrames() == 1);
+        await().until(() -> lb.membership().stats().refusedFrames() == 1);
         othersGoOn(lb);
     }
 
@@ -91,13 +91,13 @@ class HostileMemberTest extends ClusterTest {
         say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
         say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
 
-        await().atMost(SOON)
+        await()
                 .untilAsserted(
                         () -> assertThat(lb.told().announced.get(hostile.id()).applications())
                                 .singleElement()
                                 .extracting(a -> a.name())
                                 .isEqualTo("good"));
-        await().atMost(SOON).until(() -> lb.membership().stats().refusedApplications() == 8);
+        await().until(() -> lb.membership().stats().refusedApplications() == 8);
         assertThat(lb.told().troubles).as("told once although it came twice").hasSize(4);
     }
 
@@ -110,7 +110,7 @@ class HostileMemberTest extends ClusterTest {
         say(future, lb, "{\"v\":2,\"type\":\"announcement\",\"shape\":[]}".getBytes(StandardCharsets.UTF_8));
         say(future, lb, "{\"v\":1,\"type\":\"song\"}".getBytes(StandardCharsets.UTF_8));
 
-        await().atMost(SOON).until(() -> lb.membership().stats().ignoredMessages() == 2);
+        await().until(() -> lb.membership().stats().ignoredMessages() == 2);
         assertThat(lb.told().troubles).isEmpty();
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -8,7 +10,6 @@ import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.testing.LiveHeap;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -59,7 +60,7 @@ import org.junit.jupiter.api.Test;
  * A member with the secret and a manipulated JGroups. It can disturb the others, but neither exhaust their memory nor
  * split them.
  */
-@Slow
+@Tag(Part.FLOODS)
 class InsiderAttackTest extends AttackTest {
     private static final short NAKACK = ClassConfigurator.getProtocolId(NAKACK2.class);
     private static final short UNICAST = ClassConfigurator.getProtocolId(UNICAST3.class);
@@ -92,7 +93,7 @@ class InsiderAttackTest extends AttackTest {
     /** Checks the stored bytes. Messages that are just being processed disappear soon. */
     private static void keepsLessThan(long bytes, long before) {
         // A look stops all threads for two collections. The members need time between the looks.
-        await().atMost(SOON)
+        await().atMost(LIMIT)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofSeconds(2))
                 .untilAsserted(() -> assertThat(LiveHeap.bytes() - before).isLessThan(bytes));
@@ -110,7 +111,7 @@ class InsiderAttackTest extends AttackTest {
         }
         BoundedMulticast multicast =
                 lb1.membership().channel().getProtocolStack().findProtocol(BoundedMulticast.class);
-        await().atMost(SOON).until(() -> multicast.refusedMessages() > 5_000);
+        await().atMost(LIMIT).until(() -> multicast.refusedMessages() > 5_000);
 
         assertThat(multicast.getXmitTableNumCurrentRows()).isLessThan(5 * 100 + 100);
         keepsLessThan(40 * MIB, before);
@@ -154,14 +155,14 @@ class InsiderAttackTest extends AttackTest {
             }
         }
         BoundedUnicast unicast = lb1.membership().channel().getProtocolStack().findProtocol(BoundedUnicast.class);
-        await().atMost(SOON).until(() -> unicast.unsentMessages() > 100);
+        await().atMost(LIMIT).until(() -> unicast.unsentMessages() > 100);
         assertThat(lb1.membership().stats().unsentMessages()).isGreaterThan(100);
 
         assertThat(unicast.getSendWindow(taker.address()).size()).isLessThanOrEqualTo(BoundedUnicast.UNACKNOWLEDGED);
         keepsLessThan(48 * MIB, before);
         clusterCarriesOn("requests without an acknowledgement");
         taker.close();
-        await().atMost(SOON).until(() -> unicast.getSendWindow(taker.address()) == null);
+        await().atMost(LIMIT).until(() -> unicast.getSendWindow(taker.address()) == null);
     }
 
     @Test
@@ -178,11 +179,11 @@ class InsiderAttackTest extends AttackTest {
             thread.start();
             threads.add(thread);
         }
-        await().atMost(SOON)
+        await().atMost(LIMIT)
                 .until(() -> threads.stream().noneMatch(thread -> thread.getState() == Thread.State.RUNNABLE));
         goesOn.countDown();
         for (Thread thread : threads) {
-            thread.join(SOON.toMillis());
+            thread.join(LIMIT.toMillis());
         }
 
         assertThat(unicast.getSendWindow(taker.address()).size()).isEqualTo(BoundedUnicast.UNACKNOWLEDGED);
@@ -235,7 +236,7 @@ class InsiderAttackTest extends AttackTest {
                         NettyTransport.class);
         // More than the limit of 4 MB. Repeated, because the sender drops messages if the connection is not read fast
         // enough.
-        await().atMost(SOON).pollInterval(Duration.ofMillis(20)).until(() -> {
+        await().atMost(LIMIT).pollInterval(Duration.ofMillis(20)).until(() -> {
             for (int i = 0; i < 100; i++) {
                 say(new BytesMessage(of(lb1), new byte[60_000]));
             }
@@ -248,7 +249,7 @@ class InsiderAttackTest extends AttackTest {
 
     private static void awaitQuietly(CountDownLatch latch) {
         try {
-            latch.await(SOON.toMillis(), TimeUnit.MILLISECONDS);
+            latch.await(LIMIT.toMillis(), TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -274,7 +275,7 @@ class InsiderAttackTest extends AttackTest {
                     return lb1.membership().stats().unsentMessages() > unsent + 100;
                 });
         // On a busy machine, the flood may delay heartbeats for too long. A split follows within 4 s.
-        await().atMost(SOON)
+        await().atMost(LIMIT)
                 .during(Duration.ofSeconds(4))
                 .until(() -> List.of(lb1, lb2, web1, web2).stream().allMatch(node -> node.members() == 5));
         fromNowOn();
@@ -285,7 +286,7 @@ class InsiderAttackTest extends AttackTest {
     private void fillBuffers(RawPeer deaf) {
         NettyTransport transport = lb1.membership().channel().getProtocolStack().findProtocol(NettyTransport.class);
         int batch = 20;
-        await().atMost(SOON)
+        await().atMost(LIMIT)
                 .during(Duration.ofMillis(300))
                 .pollInterval(Duration.ofMillis(20))
                 .until(() -> {
@@ -347,7 +348,7 @@ class InsiderAttackTest extends AttackTest {
                 null));
 
         long sent = 3L * bad.size() + 4;
-        await().atMost(SOON)
+        await().atMost(LIMIT)
                 .untilAsserted(
                         () -> assertThat(views.refusedMessages() - before).isGreaterThanOrEqualTo(sent));
         clusterCarriesOn("views that could not be got rid of");
@@ -364,14 +365,14 @@ class InsiderAttackTest extends AttackTest {
                 null,
                 null));
         // A merge may end the split before the next look.
-        await().atMost(SOON)
+        await().atMost(LIMIT)
                 .until(() -> lb2.told().views.stream()
                         .anyMatch(view -> view.members().size() == 2
                                 && view.member(hostile.id()).isPresent()));
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(() -> lb2.members() == 5 && lb1.members() == 5);
+        await().atMost(LIMIT).pollInterval(Duration.ofMillis(5)).until(() -> lb2.members() == 5 && lb1.members() == 5);
         System.out.println("parted by a view to whole: " + (System.nanoTime() - started) / 1_000_000 + " ms");
-        await().atMost(SOON).until(() -> List.of(lb1, lb2, web1, web2).stream().allMatch(node -> node.members() == 5));
+        await().atMost(LIMIT).until(() -> List.of(lb1, lb2, web1, web2).stream().allMatch(node -> node.members() == 5));
         web1.membership().announce(announcement(50, "blog"));
         awaitAnnounced(lb1, web1, announcement(50, "blog"));
         awaitAnnounced(lb2, web1, announcement(50, "blog"));
@@ -418,7 +419,7 @@ class InsiderAttackTest extends AttackTest {
                                 new STABLE.StableHeader(type, now.getViewId())));
             }
         }
-        await().atMost(SOON).until(() -> multicast.refusedMessages() >= 3);
+        await().atMost(LIMIT).until(() -> multicast.refusedMessages() >= 3);
         assertThat(multicast.getWindow(of(lb1)).getLow()).isEqualTo(low);
         clusterCarriesOn("words about stability");
     }
@@ -462,7 +463,7 @@ class InsiderAttackTest extends AttackTest {
         for (int i = 0; i < TestSize.of(20, 100); i++) {
             all.add(attacker(RawPeer.member(port(lb1), own, Role.BACKEND, "many", "test")));
         }
-        await().atMost(SOON).until(() -> all.stream().filter(RawPeer::open).count() <= 4);
+        await().atMost(LIMIT).until(() -> all.stream().filter(RawPeer::open).count() <= 4);
         clusterCarriesOn(all.size() + " connections of one member");
     }
 

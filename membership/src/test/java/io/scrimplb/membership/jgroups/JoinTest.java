@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -34,6 +36,7 @@ class JoinTest extends ClusterTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void changeIsAnnouncedAtOnceWithoutAQuery() throws Exception {
         Node lb = loadBalancer("lb");
         Node backend = backend("web-1");
@@ -128,7 +131,6 @@ class JoinTest extends ClusterTest {
         awaitMembers(2, lb, friend);
 
         await().during(Duration.ofMillis(700))
-                .atMost(Duration.ofSeconds(5))
                 .until(() -> stranger.told().views.isEmpty() && lb.members() == 2);
     }
 
@@ -137,7 +139,7 @@ class JoinTest extends ClusterTest {
         Node lb = loadBalancer("lb");
         seeds.broken = true;
         Node backend = backend("web-1");
-        await().atMost(SOON).until(() -> !backend.told().troubles.isEmpty());
+        await().until(() -> !backend.told().troubles.isEmpty());
 
         seeds.broken = false;
 
@@ -171,7 +173,7 @@ class JoinTest extends ClusterTest {
         backend.membership()
                 .announce(new Announcement(1, null, List.of(application("bad name", 1), application("good", 1))));
 
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() -> assertThat(backend.told().troubles)
                         .singleElement()
                         .asString()

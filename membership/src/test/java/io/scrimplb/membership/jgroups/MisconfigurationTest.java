@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -45,6 +47,7 @@ class MisconfigurationTest extends ClusterTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void eachMistakeOfABackendIsExplainedInOneLine() throws Exception {
         Node secured = start(spec(Role.LOAD_BALANCER, "secured"), Credentials.of(secret, null));
         Node plain = start(spec(Role.LOAD_BALANCER, "plain"));
@@ -150,7 +153,7 @@ class MisconfigurationTest extends ClusterTest {
 
         assertThat(second.membership().joined()).isFalse();
         assertThat(second.told().views).isEmpty();
-        await().atMost(SOON).until(() -> !second.told().troubles.isEmpty());
+        await().until(() -> !second.told().troubles.isEmpty());
         assertThat(second.told().troubles)
                 .containsExactly(
                         "the cluster 'test' is not found at the seed 127.0.0.1:"
@@ -161,11 +164,12 @@ class MisconfigurationTest extends ClusterTest {
 
         first.membership().close();
 
-        await().atMost(SOON).until(() -> second.membership().joined());
+        await().until(() -> second.membership().joined());
         assertThat(second.members()).isEqualTo(1);
     }
 
     @Test
+    @Tag(Part.TIMING)
     void loadBalancerWhoseSeedsDoNotAnswerFoundsACluster() throws Exception {
         TestSeeds dead = new TestSeeds();
         dead.publish(closedPort());

@@ -1,11 +1,13 @@
 package io.scrimplb.membership.jgroups;
 
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
-import io.scrimplb.testing.Slow;
 import java.nio.charset.StandardCharsets;
 import org.jgroups.BytesMessage;
 import org.jgroups.Message;
@@ -19,7 +21,7 @@ class OpenClusterAttackTest extends AttackTest {
     private static final short UNICAST = ClassConfigurator.getProtocolId(UNICAST3.class);
 
     @Test
-    @Slow
+    @Tag(Part.FLOODS)
     void stateOfConnectionsThatNeverJoinIsRemoved() throws Exception {
         cluster(false);
         BoundedUnicast unicast = lb1.membership().channel().getProtocolStack().findProtocol(BoundedUnicast.class);
@@ -36,7 +38,7 @@ class OpenClusterAttackTest extends AttackTest {
         attackers.forEach(RawPeer::close);
 
         // The cluster's members have some, which come and go.
-        await().atMost(SOON).until(() -> unicast.getNumReceiveConnections() < 20);
+        await().atMost(LIMIT).until(() -> unicast.getNumReceiveConnections() < 20);
     }
 
     @Test
@@ -50,7 +52,7 @@ class OpenClusterAttackTest extends AttackTest {
                 .setFlag(Message.Flag.NO_RELIABILITY)
                 .setFlag(Message.Flag.OOB));
 
-        await().atMost(SOON).until(() -> lb1.membership().stats().ignoredMessages() == ignored + 1);
+        await().until(() -> lb1.membership().stats().ignoredMessages() == ignored + 1);
         assertThat(lb1.told().troubles).isEmpty();
         clusterCarriesOn("messages of non-members");
     }

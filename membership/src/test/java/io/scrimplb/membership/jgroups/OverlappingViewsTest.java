@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -15,7 +17,6 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -47,7 +48,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * A merge that runs while members join, or that some answer too late, leaves members with views that overlap. The
  * network is whole then and everybody answers, so nobody is removed. These tests install such views directly.
  */
-@Slow
+@Tag(Part.TIMING)
 class OverlappingViewsTest extends ClusterTest {
     private static final Claims BLOGS = new Claims(List.of("*.example.com"), List.of(new PortRange(443, 443)));
     private static final int ROUNDS = Integer.getInteger("scrimp.views.rounds", 2);
@@ -201,7 +202,7 @@ class OverlappingViewsTest extends ClusterTest {
 
         install(viewOf((1L << 48) - 2, hostile), hostile);
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(20)).until(() -> number(seed) > before + 1_000);
+        await().atMost(LIMIT).pollInterval(Duration.ofMillis(20)).until(() -> number(seed) > before + 1_000);
         assertThat(number(seed)).isLessThan(100 * ViewRules.MAX_MERGE_STEP);
         hostile.crash();
         awaitOneView(seed, backend("web-2", Proof.JOIN_TOKEN));
@@ -307,7 +308,7 @@ class OverlappingViewsTest extends ClusterTest {
 
     /** A machine that stalls for seconds causes views and merges of its own, so one clean attempt is enough. */
     private static void withoutAStall(ThrowingRunnable attempt) {
-        await().atMost(SOON.multipliedBy(2)).pollInSameThread().untilAsserted(attempt);
+        await().atMost(LIMIT.multipliedBy(2)).pollInSameThread().untilAsserted(attempt);
     }
 
     /** Each merge takes two ids. */
@@ -393,7 +394,7 @@ class OverlappingViewsTest extends ClusterTest {
     }
 
     private static void awaitOneView(Node... nodes) {
-        await().atMost(SOON).pollInterval(Duration.ofMillis(20)).untilAsserted(() -> {
+        await().atMost(LIMIT).pollInterval(Duration.ofMillis(20)).untilAsserted(() -> {
             Map<String, List<String>> holders = Stream.of(nodes)
                     .collect(groupingBy(
                             node -> text(views(node).view()), mapping(OverlappingViewsTest::name, toList())));

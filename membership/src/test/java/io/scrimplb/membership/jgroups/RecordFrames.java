@@ -81,7 +81,7 @@ class RecordFrames extends ClusterTest {
         }
         web2.crash();
         awaitMembers(3, lb1, lb2, web1);
-        Awaitility.await().atMost(SOON).pollDelay(Duration.ofSeconds(15)).until(() -> true);
+        Awaitility.await().pollDelay(Duration.ofSeconds(15)).until(() -> true);
         web1.membership().close();
         awaitMembers(2, lb1, lb2);
         List<String> lines = new ArrayList<>();

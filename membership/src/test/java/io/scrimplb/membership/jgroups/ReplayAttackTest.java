@@ -1,12 +1,14 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.NettyTransport;
-import io.scrimplb.testing.Slow;
 import java.io.ByteArrayOutputStream;
 import java.net.Socket;
 import java.time.Duration;
@@ -18,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** Replays bytes that a member sent before. */
 class ReplayAttackTest extends AttackTest {
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void replayedConnectionIsNotAccepted() throws Exception {
         cluster(true);
         try (Relay relay = new Relay(port(lb1), Relay::asItIs)) {
@@ -27,7 +29,7 @@ class ReplayAttackTest extends AttackTest {
             Node victim = start(spec(Role.BACKEND, "victim"), credentials());
             victim.membership().announce(announcement(1, "mail"));
             awaitAnnounced(lb1, victim, announcement(1, "mail"));
-            await().atMost(SOON).until(() -> relay.recorded.stream().anyMatch(record -> record.size() > 4_000));
+            await().until(() -> relay.recorded.stream().anyMatch(record -> record.size() > 4_000));
             seeds.publish(lb1.membership());
             MembershipStats before = lb1.membership().stats();
 
@@ -36,7 +38,7 @@ class ReplayAttackTest extends AttackTest {
                     try (Socket socket =
                             new Socket(port(lb1).getAddress(), port(lb1).getPort())) {
                         socket.getOutputStream().write(record.toByteArray());
-                        socket.setSoTimeout(20_000);
+                        socket.setSoTimeout(PATIENCE_MILLIS);
                         socket.getInputStream().transferTo(new ByteArrayOutputStream());
                     } catch (java.net.SocketException e) {
                         assertThat(e).hasMessageMatching("(?i).*(reset|pipe|aborted).*");
@@ -72,7 +74,6 @@ class ReplayAttackTest extends AttackTest {
                     .isGreaterThan(4_000);
             clusterCarriesOn("frames twice and in disorder");
             await().during(Duration.ofMillis(500))
-                    .atMost(Duration.ofSeconds(5))
                     .until(() -> lb1.told().announced.get(victim.id()).revision() == 20);
             assertThat(lb1.membership().stats().refusedFrames()).isZero();
             assertThat(lb1.told().troubles).isEmpty();

@@ -1,11 +1,13 @@
 package io.scrimplb.membership.jgroups;
 
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.ProtocolVersions;
-import io.scrimplb.testing.Slow;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -21,7 +23,7 @@ import org.jgroups.util.MessageBatch;
 import org.junit.jupiter.api.Test;
 
 /** Only load balancers exchange heartbeats and reports with the others, and still every failure is noticed. */
-@Slow
+@Tag(Part.TIMING)
 class ScaleTest extends ClusterTest {
     @Test
     void backendsDoNotConnectToEachOtherWhileThereIsALoadBalancer() throws Exception {
@@ -33,9 +35,9 @@ class ScaleTest extends ClusterTest {
 
         Listener listener = new Listener();
         stack(one).insertProtocol(listener, ProtocolStack.Position.BELOW, FailureDetector.class);
-        await().atMost(SOON).until(() -> listener.heartbeats.contains(address(lb)));
+        await().atMost(LIMIT).until(() -> listener.heartbeats.contains(address(lb)));
         listener.heartbeats.clear();
-        await().atMost(SOON).until(() -> listener.heartbeats.contains(address(lb)));
+        await().atMost(LIMIT).until(() -> listener.heartbeats.contains(address(lb)));
 
         assertThat(listener.heartbeats).containsExactly(address(lb));
     }
@@ -54,7 +56,7 @@ class ScaleTest extends ClusterTest {
         stack(older).insertProtocol(atOlder, ProtocolStack.Position.BELOW, FailureDetector.class);
 
         // Each heartbeat is answered, so there are two for each half second.
-        await().atMost(SOON).until(() -> atOlder.count.get() >= 24);
+        await().atMost(LIMIT).until(() -> atOlder.count.get() >= 24);
 
         assertThat(atPresent.count.get()).isLessThan(atOlder.count.get() / 2);
     }

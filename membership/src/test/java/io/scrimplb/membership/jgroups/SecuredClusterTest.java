@@ -1,5 +1,7 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -52,7 +54,7 @@ class SecuredClusterTest extends ClusterTest {
         lb.membership().send(other.id(), "acme", large);
         lb.membership().send(other.id(), "acme", "last");
 
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() ->
                         assertThat(other.told().notes).containsExactly("lb-1: acme: " + large, "lb-1: acme: last"));
         assertThat(backend.told().notes).isEmpty();
@@ -113,7 +115,7 @@ class SecuredClusterTest extends ClusterTest {
         own.revocations(token.credential().id()::equals);
 
         awaitMembers(2, lb, older);
-        await().atMost(Duration.ofSeconds(40))
+        await()
                 .untilAsserted(
                         () -> assertThat(revoked.told().troubles).anyMatch(line -> line.contains("was revoked")));
     }
@@ -154,7 +156,7 @@ class SecuredClusterTest extends ClusterTest {
 
         Node stranger = start(spec(Role.BACKEND, "web-2"), late);
 
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() -> assertThat(stranger.told().troubles)
                         .singleElement()
                         .asString()
@@ -180,7 +182,7 @@ class SecuredClusterTest extends ClusterTest {
         Node fresh = start(spec(Role.BACKEND, "fresh"), Credentials.of(next, null));
 
         // The first and the last member have no common secret, but both trust the load balancer.
-        await().atMost(SOON).until(() -> both.members() == 4);
+        await().until(() -> both.members() == 4);
         fresh.membership().announce(announcement(1, "blog"));
         awaitAnnounced(both, fresh, announcement(1, "blog"));
         old.membership().announce(announcement(2, "shop"));
@@ -189,6 +191,17 @@ class SecuredClusterTest extends ClusterTest {
 
     @Test
     void twoLoadBalancersStartedTogetherWithoutSeedsFormOneCluster() throws Exception {
+        startSeparatelyAndMerge();
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void twoLoadBalancersMergeSoonAfterTheirSeedsArePublished() throws Exception {
+        assertThat(startSeparatelyAndMerge()).isLessThan(Duration.ofSeconds(6));
+    }
+
+    /** Returns how long the merge took. */
+    private Duration startSeparatelyAndMerge() throws Exception {
         Node one = start(spec(Role.LOAD_BALANCER, "lb-1"), Credentials.of(secret, null));
         Node two = start(spec(Role.LOAD_BALANCER, "lb-2"), Credentials.of(secret, null));
         assertThat(one.members()).isEqualTo(1);
@@ -201,7 +214,7 @@ class SecuredClusterTest extends ClusterTest {
 
         Duration took = Duration.ofNanos(System.nanoTime() - published);
         System.out.println("two load balancers, published to one view: " + took.toMillis() + " ms");
-        assertThat(took).isLessThan(Duration.ofSeconds(6));
+        return took;
     }
 
     private Node loadBalancer(String name, ClusterSecret current, @Nullable ClusterSecret previous) throws Exception {

@@ -1,5 +1,8 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -7,7 +10,6 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -77,7 +79,7 @@ class StrangersAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Slow
+    @Tag(Part.FLOODS)
     void thousandSilentConnectionsDoNotPreventJoining(boolean secured) throws Exception {
         cluster(secured);
         for (int i = 0; i < 1_000; i++) {
@@ -95,6 +97,7 @@ class StrangersAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void slowHandshakesDoNotPreventJoining() throws Exception {
         cluster(true);
         byte[] clientHello = clientHello();
@@ -109,11 +112,11 @@ class StrangersAttackTest extends AttackTest {
             }
             Thread.sleep(100);
         });
-        await().atMost(SOON).until(() -> again.get() > 300);
+        await().until(() -> again.get() > 300);
 
         clusterCarriesOn("300 trickled handshakes");
 
-        await().atMost(SOON).until(() -> lb1.membership().stats().refusedConnections() > 300 && again.get() > 600);
+        await().until(() -> lb1.membership().stats().refusedConnections() > 300 && again.get() > 600);
     }
 
     /** Sends a ClientHello more slowly than the timeout allows. */
@@ -152,7 +155,7 @@ class StrangersAttackTest extends AttackTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    @Slow
+    @Tag(Part.FLOODS)
     void thousandsOfConnectionsWithRandomBytesDoNotPreventJoining(boolean secured) throws Exception {
         cluster(secured);
         int connections = secured ? TestSize.of(3_000, 10_000) : 3_000;
@@ -197,11 +200,11 @@ class StrangersAttackTest extends AttackTest {
                 }
             }
         });
-        await().atMost(SOON).until(() -> count.get() > 500);
+        await().until(() -> count.get() > 500);
 
         clusterCarriesOn("connections of random bytes, secret " + secured);
 
-        await().atMost(SOON.multipliedBy(2)).until(() -> count.get() >= connections);
+        await().until(() -> count.get() >= connections);
         clusterCarriesOn("after " + count.get() + " connections of random bytes, secret " + secured);
         assertThat(lb1.membership().stats().refusedConnections()
                         + lb2.membership().stats().refusedConnections())
@@ -209,7 +212,7 @@ class StrangersAttackTest extends AttackTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.FLOODS)
     void abandonedHandshakesDoNotPreventJoining() throws Exception {
         cluster(true);
         Credentials own = Credentials.of(secret, null);
@@ -225,6 +228,7 @@ class StrangersAttackTest extends AttackTest {
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void handshakesWithAnotherSecretDoNotPreventJoining() throws Exception {
         cluster(true);
         Credentials others = Credentials.of(ClusterSecret.generate(), null);
@@ -235,7 +239,7 @@ class StrangersAttackTest extends AttackTest {
             peer.close();
             count.incrementAndGet();
         });
-        await().atMost(SOON).until(() -> count.get() > 50);
+        await().until(() -> count.get() > 50);
 
         clusterCarriesOn("handshakes with another secret");
         assertThat(lb1.told().troubles).isEmpty();
@@ -248,11 +252,11 @@ class StrangersAttackTest extends AttackTest {
         peer.hello(null, Role.LOAD_BALANCER, "lb-9", "test");
 
         assertThat(peer.refusal()).isEqualTo("secret-wanted");
-        assertThat(peer.closes(5_000)).isTrue();
+        assertThat(peer.closesPromptly(5_000)).isTrue();
         try (Socket socket = open(lb1)) {
             OutputStream out = socket.getOutputStream();
             out.write(new byte[] {0, 0, 0, 3, 2, 0, 0});
-            socket.setSoTimeout(5_000);
+            socket.setSoTimeout(TestSize.of(PATIENCE_MILLIS, 5_000));
             byte[] answer = socket.getInputStream().readAllBytes();
             assertThat(new String(answer, java.nio.charset.StandardCharsets.US_ASCII))
                     .contains("secret-wanted");

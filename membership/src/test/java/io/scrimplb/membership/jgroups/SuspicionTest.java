@@ -1,5 +1,6 @@
 package io.scrimplb.membership.jgroups;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -19,7 +20,7 @@ class SuspicionTest extends ClusterTest {
         awaitMembers(2, lb, backend);
 
         // Repeated, because a message of the suspect may end the suspicion before the event.
-        await().atMost(SOON).pollInterval(Duration.ofMillis(5)).until(() -> {
+        await().pollInterval(Duration.ofMillis(5)).until(() -> {
             suspect(lb, backend);
             return lb.told().suspicionsSeen() > 0;
         });
@@ -57,7 +58,7 @@ class SuspicionTest extends ClusterTest {
         Node lb = loadBalancer("lb");
         VERIFY_SUSPECT2 verification =
                 lb.membership().channel().getProtocolStack().findProtocol(VERIFY_SUSPECT2.class);
-        verification.setTimeout(2 * SOON.toMillis());
+        verification.setTimeout(NEVER.toMillis());
         return lb;
     }
 
@@ -70,7 +71,7 @@ class SuspicionTest extends ClusterTest {
     }
 
     private static void awaitNobodySuspected(Node node) {
-        await().atMost(SOON).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             assertThat(node.membership().view().suspected()).isEmpty();
             assertThat(node.told().views.get(node.told().views.size() - 1).suspected())
                     .isEmpty();

@@ -1,11 +1,12 @@
 package io.scrimplb.membership.jgroups;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.Credentials;
-import io.scrimplb.testing.Slow;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Attackers that use TLS differently from members. */
+@Tag(Part.TIMING)
 class TlsAttackTest extends AttackTest {
     private static final String PASSWORD = "changeit";
 
@@ -38,7 +40,6 @@ class TlsAttackTest extends AttackTest {
     }
 
     @Test
-    @Slow
     void strangersFailInTheHandshake() throws Exception {
         Map<String, SSLEngine> engines = new LinkedHashMap<>();
         engines.put("no certificate", engine(null, "TLSv1.3", "scrimp-cluster"));
@@ -62,7 +63,6 @@ class TlsAttackTest extends AttackTest {
                     .isTrue();
             assertThat(peer.next(0)).as("answer to " + engine.getKey()).isNull();
             org.awaitility.Awaitility.await()
-                    .atMost(SOON)
                     .until(() -> lb1.membership().stats().refusedConnections() > before);
         }
         clusterCarriesOn("other kinds of TLS");

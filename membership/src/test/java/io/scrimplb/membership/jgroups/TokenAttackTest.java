@@ -61,7 +61,7 @@ class TokenAttackTest extends AttackTest {
         claim.hello(token, Role.LOAD_BALANCER, "lb-9", "test");
 
         assertThat(claim.refusal()).isEqualTo("not-granted");
-        assertThat(claim.closes(5_000)).isTrue();
+        assertThat(claim.closesPromptly(5_000)).isTrue();
         clusterCarriesOn("a load balancer by a backend's token");
     }
 
@@ -94,7 +94,7 @@ class TokenAttackTest extends AttackTest {
 
         String id = MemberAddress.id(forged);
         // It sends no heartbeats, so it is soon out of the view again.
-        ClusterView joined = await().atMost(SOON)
+        ClusterView joined = await()
                 .until(
                         () -> coordinator.told().views.stream()
                                 .filter(view -> view.member(id).isPresent())
@@ -144,7 +144,7 @@ class TokenAttackTest extends AttackTest {
             mouth.down(word.setSrc(of(hostile)).setFlag(Message.Flag.OOB, Message.Flag.NO_RELIABILITY));
         }
 
-        await().atMost(SOON).untilAsserted(() -> assertThat(barred() - before).isEqualTo(words.size()));
+        await().untilAsserted(() -> assertThat(barred() - before).isEqualTo(words.size()));
         clusterCarriesOn("a token member that gives orders");
     }
 
@@ -164,7 +164,7 @@ class TokenAttackTest extends AttackTest {
         alive.readFrom(new ByteArrayDataInputStream(out.buffer(), 0, out.position()));
         RawPeer alibi = attacker(RawPeer.member(port(lb1), token, Role.BACKEND, "alibi", "test"));
         alibi.message(new EmptyMessage(of(lb1)).putHeader(verify, alive));
-        assertThat(alibi.closes(5_000)).as("an alibi for another").isTrue();
+        assertThat(alibi.closesPromptly(5_000)).as("an alibi for another").isTrue();
 
         RawPeer forger = attacker(RawPeer.member(port(lb1), token, Role.BACKEND, "forger", "test"));
         ByteArrayDataOutputStream frame = new ByteArrayDataOutputStream(256);
@@ -176,7 +176,8 @@ class TokenAttackTest extends AttackTest {
         byte[] content = new byte[frame.position()];
         System.arraycopy(frame.buffer(), 0, content, 0, content.length);
         forger.message(content);
-        assertThat(forger.closes(5_000)).as("a message with a sender").isTrue();
+        assertThat(forger.closesPromptly(5_000)).as("a message with a sender").isTrue();
+        await().until(() -> lb1.membership().stats().refusedFrames() >= 2);
         clusterCarriesOn("words in another's name");
     }
 
@@ -196,13 +197,12 @@ class TokenAttackTest extends AttackTest {
             }
         }
         for (Node target : List.of(lb1, lb2, web1, web2)) {
-            await().atMost(SOON).until(() -> target.membership().stats().hostileMessages() >= 2);
+            await().until(() -> target.membership().stats().hostileMessages() >= 2);
         }
         assertThat(lb1.told().announced.get(web1.id()).applications())
                 .extracting(application -> application.name())
                 .containsExactly("blog");
         await().during(Duration.ofMillis(300))
-                .atMost(Duration.ofSeconds(5))
                 .until(() -> hostile.told().announced.isEmpty());
         clusterCarriesOn("knowledge and queries of a token member");
     }

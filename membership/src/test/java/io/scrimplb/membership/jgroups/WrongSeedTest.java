@@ -29,7 +29,7 @@ class WrongSeedTest extends ClusterTest {
         try (log) {
             backend = backend("web-1");
             seeds.publish(backend.membership());
-            await().atMost(Duration.ofSeconds(60))
+            await()
                     .until(() -> backend.told().troubles.size() == 4);
         }
 
@@ -58,7 +58,7 @@ class WrongSeedTest extends ClusterTest {
         seeds.publish(new Seed("two.invalid", 9999, null));
         Node backend = backend("web-1");
 
-        await().atMost(Duration.ofSeconds(60))
+        await()
                 .until(() -> !backend.told().troubles.isEmpty());
 
         assertThat(backend.told().troubles)
@@ -73,7 +73,7 @@ class WrongSeedTest extends ClusterTest {
         seeds.writable = true;
         Node backend = backend("web-1");
 
-        await().atMost(SOON).until(() -> !backend.told().troubles.isEmpty());
+        await().until(() -> !backend.told().troubles.isEmpty());
 
         assertThat(backend.told().troubles)
                 .containsExactly("the seeds cannot be read, trying again: memory holds no seed object");
@@ -91,7 +91,6 @@ class WrongSeedTest extends ClusterTest {
 
         assertThat(log.lines("WARN")).allMatch(line -> line.contains("the seed source is slow"));
         await().during(Duration.ofMillis(100))
-                .atMost(Duration.ofSeconds(5))
                 .until(() -> lb.told().troubles.isEmpty());
     }
 
@@ -100,14 +99,14 @@ class WrongSeedTest extends ClusterTest {
         seeds.corrupt = true;
         Node lb = start(spec(Role.LOAD_BALANCER, "lb"));
 
-        await().atMost(SOON).until(() -> lb.told().troubles.size() == 1);
+        await().until(() -> lb.told().troubles.size() == 1);
     }
 
     @Test
     void errorInASeedProviderDoesNotStopTheReader() throws Exception {
         seeds.error = new NoClassDefFoundError("no/such/Signer");
         Node backend = backend("web-1");
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() -> assertThat(backend.told().troubles)
                         .singleElement()
                         .asString()

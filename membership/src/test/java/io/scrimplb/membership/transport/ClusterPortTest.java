@@ -1,5 +1,6 @@
 package io.scrimplb.membership.transport;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.channel.Channel;
@@ -48,7 +49,7 @@ final class ClusterPortTest {
 
             for (int i = 0; i < 3; i++) {
                 try (Socket client = new Socket(here, ((InetSocketAddress) port.localAddress()).getPort())) {
-                    assertThat(accepted.tryAcquire(10, TimeUnit.SECONDS))
+                    assertThat(accepted.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                             .as("connection %d from %s", i, client.getLocalSocketAddress())
                             .isTrue();
                 }

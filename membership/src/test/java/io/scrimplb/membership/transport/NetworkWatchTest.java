@@ -1,5 +1,7 @@
 package io.scrimplb.membership.transport;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.entry;
 import static org.assertj.core.api.Assertions.fail;
@@ -50,6 +52,7 @@ class NetworkWatchTest {
 
     @Test
     @Timeout(value = 20, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Tag(Part.TIMING)
     void manyMembersAreFoundInOnePassThroughTheTableOfABusyHost() {
         InetSocketAddress remote = new InetSocketAddress("198.51.100.1", 7000);
         List<Suspect> members = IntStream.range(0x1000, 0x1000 + 500)

@@ -1,5 +1,7 @@
 package io.scrimplb.membership.transport;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.MembershipSpec;
@@ -21,6 +23,7 @@ class ProtocolDetectorTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
+    @Tag(Part.TIMING)
     void unknownFirstByteClosesTheConnection(boolean secured) throws Exception {
         try (MemberNetwork network = network(secured)) {
             for (int first : new int[] {1, 20, 23, 'G', 'S', 0x80, 0xff}) {
@@ -40,7 +43,7 @@ class ProtocolDetectorTest {
                 RawPeer peer = RawPeer.plain(network.advertised())) {
             peer.bytes((byte) 22, (byte) 3, (byte) 1);
             assertThat(peer.refusal()).isEqualTo("no-secret");
-            assertThat(peer.closes(3_000)).isTrue();
+            assertThat(peer.closesPromptly(3_000)).isTrue();
         }
     }
 
@@ -50,11 +53,12 @@ class ProtocolDetectorTest {
                 RawPeer peer = RawPeer.plain(network.advertised())) {
             peer.bytes((byte) 0);
             assertThat(peer.refusal()).isEqualTo("secret-wanted");
-            assertThat(peer.closes(3_000)).isTrue();
+            assertThat(peer.closesPromptly(3_000)).isTrue();
         }
     }
 
     @Test
+    @Tag(Part.TIMING)
     void handshakeOverTheByteLimitIsClosed() throws Exception {
         try (MemberNetwork network = network(true);
                 RawPeer peer = RawPeer.plain(network.advertised())) {

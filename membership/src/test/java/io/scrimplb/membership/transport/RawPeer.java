@@ -1,5 +1,7 @@
 package io.scrimplb.membership.transport;
 
+import io.scrimplb.testing.TestSize;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -35,7 +37,6 @@ public final class RawPeer implements AutoCloseable {
     private static final EventLoopGroup GROUP =
             new MultiThreadIoEventLoopGroup(2, new DefaultThreadFactory("raw-peer", true), NioIoHandler.newFactory());
     private static final int MAX_FRAME = 1024 * 1024;
-    private static final long PATIENCE_SECONDS = 20;
 
     private final Channel channel;
     private final BlockingQueue<byte[]> frames = new LinkedBlockingQueue<>();
@@ -181,7 +182,7 @@ public final class RawPeer implements AutoCloseable {
 
     /** Waits until everything is sent. */
     public void flushed() throws InterruptedException {
-        channel.writeAndFlush(Unpooled.EMPTY_BUFFER).await(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        channel.writeAndFlush(Unpooled.EMPTY_BUFFER).await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Whether the send buffer is full. */
@@ -201,7 +202,7 @@ public final class RawPeer implements AutoCloseable {
 
     /** The next control frame. */
     ControlMessage answer() throws Exception {
-        byte[] frame = next(TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS));
+        byte[] frame = next(PATIENCE_MILLIS);
         if (frame == null || frame[0] != FrameCodec.CONTROL) {
             throw new IOException(frame == null ? "no answer, open: " + open() : "a message instead of an answer");
         }
@@ -217,6 +218,14 @@ public final class RawPeer implements AutoCloseable {
 
     public boolean open() {
         return channel.isActive();
+    }
+
+    /**
+     * Like {@link #closes}, but the limit applies only in {@code .ci/full}. In the gate a timer of the member may be what
+     * closes the connection, so also check the refusal or a counter.
+     */
+    public boolean closesPromptly(int millis) throws InterruptedException {
+        return closes(TestSize.of(PATIENCE_MILLIS, millis));
     }
 
     /** Waits for the other side to close. */

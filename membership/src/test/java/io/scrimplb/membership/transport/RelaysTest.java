@@ -1,5 +1,9 @@
 package io.scrimplb.membership.transport;
 
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -32,7 +36,9 @@ import org.junit.jupiter.api.Test;
 
 /** Two load balancers that cannot connect to each other, and a backend with a join token that is their relay. */
 class RelaysTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
+    /** An idle connection is closed after 60 seconds in any case. */
+    private static final Duration BEFORE_IDLE_TIMEOUT = Duration.ofSeconds(30);
+
     private static final byte[] MESSAGE = "nobody else may read this".getBytes(StandardCharsets.US_ASCII);
 
     private final ClusterSecret secret = ClusterSecret.generate();
@@ -100,13 +106,14 @@ class RelaysTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void relayCannotRepeatAMessage() {
         deliverMessage();
         tamper = frame -> List.of(frame, copy(frame, frame.member(), frame.sequence() + 1, null));
 
         send();
 
-        relayUntil(() -> two.peer(id(one)) == null);
+        assertTimeout(BEFORE_IDLE_TIMEOUT, () -> relayUntil(() -> two.peer(id(one)) == null));
     }
 
     @Test
@@ -123,8 +130,8 @@ class RelaysTest {
         relayUntil(() -> held.size() >= 500);
         one.close();
 
-        // They would last for 50 s.
-        await().atMost(SOON).pollInterval(Duration.ofMillis(100)).until(() -> {
+        // If the held frames kept the member alive, they would run out and the test would fail.
+        await().pollInterval(Duration.ofMillis(100)).until(() -> {
             atTwo.frame(FrameCodec.FROM_RELAY, held.remove(0).encode());
             return two.peer(id(one)) == null;
         });
@@ -202,10 +209,10 @@ class RelaysTest {
 
         // Frames keep their order, so a message in each direction marks the end.
         atOne.message(MESSAGE);
-        await().atMost(SOON).until(() -> !arrived.isEmpty());
+        await().until(() -> !arrived.isEmpty());
         one.send(UUID.fromString(MemberAddress.id(atOne.address())), nowhere, MESSAGE, 0, MESSAGE.length);
         int answers = 0;
-        while (atOne.next(SOON.toMillis())[0] != FrameCodec.MESSAGE) {
+        while (atOne.next(PATIENCE_MILLIS)[0] != FrameCodec.MESSAGE) {
             answers++;
         }
 
@@ -217,21 +224,23 @@ class RelaysTest {
 
     /** After a long cut, TCP would repeat its packets only every half minute. */
     @Test
+    @Tag(Part.TIMING)
     void connectionThatAnswersNothingIsGivenUp() {
         UUID deaf = UUID.fromString(MemberAddress.id(atOne.address()));
         atOne.deaf();
 
-        await().atMost(SOON).until(() -> {
+        await().atMost(BEFORE_IDLE_TIMEOUT).until(() -> {
             one.send(deaf, nowhere, MESSAGE, 0, MESSAGE.length);
             return one.peer(deaf) == null;
         });
     }
 
     @Test
+    @Tag(Part.TIMING)
     void malformedRelayFrameEndsItsConnection() throws Exception {
         atOne.frame(FrameCodec.TO_RELAY, new byte[] {-1, 2, 3});
 
-        assertThat(atOne.closes(SOON.toMillis())).isTrue();
+        assertThat(atOne.closes(BEFORE_IDLE_TIMEOUT.toMillis())).isTrue();
     }
 
     private static int passedOn(RawPeer from, RawPeer to) throws Exception {
@@ -243,7 +252,7 @@ class RelaysTest {
     private static int framesBeforePong(RawPeer peer) throws Exception {
         peer.frame(FrameCodec.PING, new byte[0]);
         int count = 0;
-        while (peer.next(SOON.toMillis())[0] != FrameCodec.PONG) {
+        while (peer.next(PATIENCE_MILLIS)[0] != FrameCodec.PONG) {
             count++;
         }
         return count;
@@ -266,7 +275,7 @@ class RelaysTest {
     }
 
     private void relayUntil(Callable<Boolean> condition) {
-        await().atMost(SOON)
+        await()
                 .pollInSameThread()
                 .pollInterval(Duration.ofMillis(10))
                 .until(() -> {
@@ -304,7 +313,7 @@ class RelaysTest {
     private RawPeer connect(MemberNetwork to, Credentials credentials, Role role) throws Exception {
         RawPeer peer = RawPeer.member(to.advertised(), credentials, role, "peer", "test");
         opened.add(peer);
-        await().atMost(SOON).until(() -> to.peer(UUID.fromString(MemberAddress.id(peer.address()))) != null);
+        await().until(() -> to.peer(UUID.fromString(MemberAddress.id(peer.address()))) != null);
         return peer;
     }
 

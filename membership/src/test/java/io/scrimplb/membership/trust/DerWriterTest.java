@@ -1,5 +1,6 @@
 package io.scrimplb.membership.trust;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Claims;
@@ -117,7 +118,7 @@ class DerWriterTest {
             Process process =
                     new ProcessBuilder(command).redirectErrorStream(true).start();
             String text = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-            return process.waitFor(10, TimeUnit.SECONDS) && process.exitValue() == 0
+            return process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS) && process.exitValue() == 0
                     ? Optional.of(text)
                     : Optional.empty();
         } catch (IOException e) {

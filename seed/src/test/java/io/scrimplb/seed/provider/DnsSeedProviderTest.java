@@ -1,5 +1,6 @@
 package io.scrimplb.seed.provider;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,7 +16,7 @@ import org.junit.jupiter.api.Test;
 final class DnsSeedProviderTest {
     private static List<String> seeds(Map<String, List<byte[]>> records, String name) throws Exception {
         try (DnsResponder responder = new DnsResponder(records)) {
-            return new DnsSeedProvider(name, 9998, DnsLookup.of(responder.server(), Duration.ofSeconds(2)))
+            return new DnsSeedProvider(name, 9998, DnsLookup.of(responder.server(), PATIENCE))
                     .seeds().stream().map(Seed::hostPort).toList();
         }
     }

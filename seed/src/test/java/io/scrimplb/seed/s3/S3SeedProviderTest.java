@@ -1,5 +1,7 @@
 package io.scrimplb.seed.s3;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -103,6 +105,7 @@ final class S3SeedProviderTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void publishersThatStartTogetherAllGetTheirEntry() throws Exception {
         List<PushResult> results = new CopyOnWriteArrayList<>();
         List<SeedPublisher> publishers = new ArrayList<>();
@@ -168,7 +171,7 @@ final class S3SeedProviderTest {
                         new PushSchedule(Duration.ofSeconds(60), Duration.ZERO),
                         (type, result) -> {})
                 .orElseThrow();
-        await().atMost(Duration.ofSeconds(20))
+        await()
                 .until(() -> publisher.status().lastSuccess().isPresent());
         publisher.close();
         assertThat(provider.seeds()).hasSize(1);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.api.console;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import io.scrimplb.testing.Prerequisite;
 import java.io.File;
 import java.io.IOException;
@@ -24,7 +25,6 @@ import org.openqa.selenium.interactions.Actions;
 
 /** Chromium without a window. What it shows changes at any time, so everything waits until it is there. */
 public final class Browser implements AutoCloseable {
-    private static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("scrimp.test.patience-seconds", 120));
     private static final Duration LOOK = Duration.ofMillis(100);
     private static final Path PICTURES = Path.of("target", "console");
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.api.console;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -96,7 +98,7 @@ final class ConsoleCluster implements AutoCloseable {
     String send(String method, String path, String body) throws IOException, InterruptedException {
         return client.send(
                         HttpRequest.newBuilder(admin.resolve("/api/v1/" + path))
-                                .timeout(Duration.ofMinutes(2))
+                                .timeout(PATIENCE)
                                 .header("Authorization", "Bearer " + TOKEN)
                                 .method(method, HttpRequest.BodyPublishers.ofString(body))
                                 .build(),
@@ -116,7 +118,7 @@ final class ConsoleCluster implements AutoCloseable {
                     .write(("GET " + path + " HTTP/1.1\r\nHost: " + application + ".test\r\n" + headers
                                     + "Connection: close\r\n\r\n")
                             .getBytes(StandardCharsets.US_ASCII));
-            client.setSoTimeout(60_000);
+            client.setSoTimeout(PATIENCE_MILLIS);
             return new String(client.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
         }
     }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class TimeLimitedReaderTest {
     /** Long enough that a pipe almost always replaces the file at the wrong moment. */
     private static final Duration SWAPPING = Duration.ofSeconds(3);

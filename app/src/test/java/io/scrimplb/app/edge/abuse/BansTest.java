@@ -18,7 +18,6 @@ import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.Role;
 import io.scrimplb.seed.io.IpLiteral;
-import io.scrimplb.testing.Slow;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -243,7 +242,6 @@ class BansTest {
     }
 
     @Test
-    @Slow
     void aFullListRefusesMoreAndReachesANewLoadBalancerBeforeItIsReady() throws Exception {
         Balancer a = new Balancer('a');
         List<Network> all = IntStream.range(0, Bans.MAX_BANS)

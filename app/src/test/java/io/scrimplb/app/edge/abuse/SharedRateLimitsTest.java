@@ -1,5 +1,7 @@
 package io.scrimplb.app.edge.abuse;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.FeatureContext;
@@ -14,7 +16,6 @@ import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.RateLimit;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.seed.io.IpLiteral;
-import io.scrimplb.testing.Slow;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -115,7 +116,7 @@ class SharedRateLimitsTest {
         "10,60,10,120,true",
         "10,60,3,120,false"
     })
-    @Slow
+    @Tag(Part.SCENARIOS)
     void theSumIsWithinAFifthOfTheLimitFiveSecondsAfterEachShift(
             int requests, int per, int burst, int measured, boolean header) {
         byHeader = header;
@@ -186,7 +187,7 @@ class SharedRateLimitsTest {
     /** The flood is at the operator's limit, at that of the same tenant, or at that of another one. */
     @ParameterizedTest
     @CsvSource({"'','',1000", "'',evil,1", "shop,evil,1", "shop,'',1"})
-    @Slow
+    @Tag(Part.FLOODS)
     void aFloodOfClientsNeitherHidesAGreedyOneNorMakesMessagesLarger(String victim, String flooded, int floodBurst) {
         start(new RateLimitSpec(100, SECOND).of(victim), new RateLimitSpec(floodBurst, SECOND).of(flooded));
         eachStep = () -> fleet.forEach(

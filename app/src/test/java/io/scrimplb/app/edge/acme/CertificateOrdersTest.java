@@ -61,7 +61,7 @@ class CertificateOrdersTest {
             tick(orders);
 
             assertThat(state.ledger().host(HOST).reason()).contains("did not end within");
-            await().atMost(Duration.ofSeconds(30))
+            await()
                     .until(() -> orderThreads.stream().noneMatch(Thread::isAlive));
             now = state.ledger().nextAttempt(HOST, now);
             tick(orders);

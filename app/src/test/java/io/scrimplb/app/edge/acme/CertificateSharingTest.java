@@ -1,5 +1,7 @@
 package io.scrimplb.app.edge.acme;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -12,7 +14,6 @@ import io.scrimplb.app.feature.peers.Topic;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.ChallengeSpec;
-import io.scrimplb.testing.Slow;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -183,7 +184,7 @@ class CertificateSharingTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void ignoredCertificatesAreNotRequestedWithoutPause() {
         LoadBalancer a = loadBalancer("a");
         LoadBalancer b = loadBalancer("b");

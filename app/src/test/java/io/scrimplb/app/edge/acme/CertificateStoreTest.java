@@ -1,9 +1,10 @@
 package io.scrimplb.app.edge.acme;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.state.StateDirectory;
-import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -128,7 +129,7 @@ class CertificateStoreTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void theOldestRejectedCertificatesAreForgotten() {
         CertificateStore store = new CertificateStore(new StateDirectory(directory));
         IssuedCertificate here = authority.issue("shop.example.com", NOW, NOW.plusSeconds(60));

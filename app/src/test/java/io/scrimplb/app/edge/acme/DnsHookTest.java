@@ -1,5 +1,7 @@
 package io.scrimplb.app.edge.acme;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -18,7 +20,7 @@ class DnsHookTest {
     @Test
     void theProgramGetsActionNameAndValue() throws Exception {
         Path said = directory.resolve("said");
-        DnsHook hook = new DnsHook(script("echo \"$@\" >>" + said), Duration.ofSeconds(30));
+        DnsHook hook = new DnsHook(script("echo \"$@\" >>" + said), PATIENCE);
 
         hook.present("_acme-challenge.example.com", "abc");
         hook.cleanup("_acme-challenge.example.com", "abc");
@@ -29,7 +31,7 @@ class DnsHookTest {
 
     @Test
     void aFailureQuotesTheOutputOnOneLine() throws Exception {
-        DnsHook hook = new DnsHook(script("echo no such zone; echo really >&2; exit 3"), Duration.ofSeconds(30));
+        DnsHook hook = new DnsHook(script("echo no such zone; echo really >&2; exit 3"), PATIENCE);
 
         assertThatThrownBy(() -> hook.present("_acme-challenge.example.com", "abc"))
                 .isInstanceOf(IOException.class)
@@ -39,7 +41,7 @@ class DnsHookTest {
 
     @Test
     void aProgramThatHangsIsKilled() throws Exception {
-        DnsHook hook = new DnsHook(script("sleep 300"), Duration.ofMillis(300));
+        DnsHook hook = new DnsHook(script("sleep " + NEVER.toSeconds()), Duration.ofMillis(300));
 
         assertThatThrownBy(() -> hook.present("x", "y"))
                 .isInstanceOf(IOException.class)
@@ -48,7 +50,7 @@ class DnsHookTest {
 
     @Test
     void longOutputIsReadAndCutOff() throws Exception {
-        DnsHook hook = new DnsHook(script("head -c 3000000 /dev/zero | tr '\\0' x; exit 1"), Duration.ofSeconds(30));
+        DnsHook hook = new DnsHook(script("head -c 3000000 /dev/zero | tr '\\0' x; exit 1"), PATIENCE);
 
         assertThatThrownBy(() -> hook.present("x", "y"))
                 .isInstanceOf(IOException.class)

@@ -1,5 +1,6 @@
 package io.scrimplb.app.edge.acme;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,7 +34,6 @@ import javax.net.ssl.TrustManagerFactory;
  * refuses one nonce in twenty, waits before a validation, and reuses an earlier validation every other time.
  */
 public final class Pebble implements AutoCloseable {
-    private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(30);
 
     private final List<Process> processes = new ArrayList<>();
     private final Path directory;
@@ -177,10 +177,9 @@ public final class Pebble implements AutoCloseable {
     /** The root certificate for issued certificates, in PEM. Waits until Pebble answers. */
     public String root() throws Exception {
         HttpRequest request =
-                HttpRequest.newBuilder(rootUrl()).timeout(Duration.ofSeconds(5)).build();
+                HttpRequest.newBuilder(rootUrl()).timeout(PATIENCE).build();
         HttpClient client = HttpClient.newBuilder().sslContext(trust()).build();
         HttpResponse<String> response = await("pebble answers")
-                .atMost(HELLO_TIMEOUT)
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> client.send(request, HttpResponse.BodyHandlers.ofString()), Objects::nonNull);
         assertThat(response.statusCode()).isEqualTo(200);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.edge.acme;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.BufferedReader;
@@ -26,11 +27,11 @@ class PreflightCheckTest {
 
     @Test
     void anAnswerIsOursAnothersOrARedirect() throws Exception {
-        assertThat(look("HTTP/1.1 200 OK\r\nContent-Length: 17\r\n\r\ntoken.thumbprint\n", Duration.ofSeconds(10)))
+        assertThat(look("HTTP/1.1 200 OK\r\nContent-Length: 17\r\n\r\ntoken.thumbprint\n", PATIENCE))
                 .isEqualTo(new PreflightCheck.Result(PreflightCheck.Outcome.OURS, ""));
-        assertThat(look("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nPark", Duration.ofSeconds(10)))
+        assertThat(look("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nPark", PATIENCE))
                 .isEqualTo(new PreflightCheck.Result(PreflightCheck.Outcome.OTHER, "status 200"));
-        assertThat(look("HTTP/1.1 302 Found\r\nLocation: /x\r\nContent-Length: 0\r\n\r\n", Duration.ofSeconds(10)))
+        assertThat(look("HTTP/1.1 302 Found\r\nLocation: /x\r\nContent-Length: 0\r\n\r\n", PATIENCE))
                 .isEqualTo(new PreflightCheck.Result(PreflightCheck.Outcome.UNKNOWN, "status 302"));
     }
 
@@ -45,11 +46,11 @@ class PreflightCheckTest {
 
     @Test
     void bodiesOfErrorsAndTheRestOfLongBodiesAreSkipped() throws Exception {
-        assertThat(look("HTTP/1.1 404 Not Found\r\nContent-Length: 17\r\n\r\n", Duration.ofSeconds(10)))
+        assertThat(look("HTTP/1.1 404 Not Found\r\nContent-Length: 17\r\n\r\n", PATIENCE))
                 .isEqualTo(new PreflightCheck.Result(PreflightCheck.Outcome.OTHER, "status 404"));
         assertThat(look(
                         "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n" + "x".repeat(2_001),
-                        Duration.ofSeconds(10)))
+                        PATIENCE))
                 .isEqualTo(new PreflightCheck.Result(PreflightCheck.Outcome.OTHER, "status 200"));
     }
 

@@ -43,7 +43,7 @@ final class SilentAuthority implements Closeable {
     }
 
     void awaitCalls(int number) {
-        await().atMost(Duration.ofSeconds(30)).until(() -> calls.size() >= number);
+        await().until(() -> calls.size() >= number);
     }
 
     @Override

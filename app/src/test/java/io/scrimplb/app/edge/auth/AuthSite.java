@@ -1,5 +1,7 @@
 package io.scrimplb.app.edge.auth;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.config.ConfigException;
@@ -251,7 +253,7 @@ final class AuthSite implements AutoCloseable {
 
     static Socket open(int port, String request) throws IOException {
         Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(60_000);
+        socket.setSoTimeout(PATIENCE_MILLIS);
         socket.getOutputStream().write(request.replace("|", "\r\n").getBytes(StandardCharsets.ISO_8859_1));
         return socket;
     }
@@ -269,7 +271,7 @@ final class AuthSite implements AutoCloseable {
 
     @Override
     public void close() {
-        control.close(Duration.ofSeconds(30));
+        control.close(PATIENCE);
         proxy.close();
         auth.close();
         applications.close();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.edge.auth;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -57,7 +58,7 @@ final class CookieClient {
         }
         lines.addAll(List.of(headers));
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            socket.setSoTimeout(120_000);
+            socket.setSoTimeout(PATIENCE_MILLIS);
             socket.getOutputStream().write((String.join("\r\n", lines) + "\r\n\r\n").getBytes(StandardCharsets.UTF_8));
             String[] message =
                     new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split("\r\n\r\n", 2);

@@ -52,7 +52,6 @@ final class ForwardAuthTest {
     private static final String SESSION = "Cookie: theme=dark; authelia_session=good";
     private static final String PROTECTED = "'filters': [{'unless': [{'paths': '/api'}], 'auth': {'login': 'sso'}}]";
     private static final String APP = "app.example.com";
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     @TempDir
     Path directory;
@@ -200,7 +199,7 @@ final class ForwardAuthTest {
     void theHostOfALoginMayBeAName() throws Exception {
         site.configure(logins("'url': '" + login.url().replace("127.0.0.1", "localhost") + "/verify'"));
 
-        await().atMost(PATIENCE).until(() -> site.get(APP + "/", SESSION).status() == 200);
+        await().until(() -> site.get(APP + "/", SESSION).status() == 200);
     }
 
     /** A second proxy is the client, because the JDK speaks HTTP/2 without TLS only after an upgrade. */
@@ -257,7 +256,7 @@ final class ForwardAuthTest {
                 int port = proxy.boundListeners().values().iterator().next().getPort();
                 String request = "GET / HTTP/1.1|Host: a|Connection: close||";
                 try (Socket first = AuthSite.open(port, request)) {
-                    await().atMost(PATIENCE).until(() -> !asked.isEmpty());
+                    await().until(() -> !asked.isEmpty());
                     assertUnavailable(AuthSite.send(port, request));
                     mayAnswer.complete(true);
                     assertThat(first.getInputStream().readAllBytes()).asString().startsWith("HTTP/1.1 302");
@@ -283,7 +282,7 @@ final class ForwardAuthTest {
                 .contains("gives no answer");
 
         answers = ForwardAuthTest::likeAuthelia;
-        await().atMost(PATIENCE).until(() -> site.get(APP + "/", SESSION).status() == 200);
+        await().until(() -> site.get(APP + "/", SESSION).status() == 200);
         assertThat(site.problems()).isEmpty();
     }
 
@@ -343,7 +342,7 @@ final class ForwardAuthTest {
                 client.setSoLinger(true, 0);
                 client.close();
 
-                await().atMost(PATIENCE).until(() -> site.proxy().activeExchanges() == 0);
+                await().until(() -> site.proxy().activeExchanges() == 0);
                 assertThat(site.problems()).isEmpty();
             }
         }

@@ -48,7 +48,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class OidcLoginTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
     private static final String WIKI = "https://wiki.test/";
     private static final String CALLBACK = "https://wiki.test/.scrimp/login/sso/callback";
     private static final String LOGOUT = "https://wiki.test/.scrimp/login/sso/logout";
@@ -88,7 +87,7 @@ class OidcLoginTest {
                 .load(new LoadRequest(
                         Optional.of(configure("@example.com")), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
         balancer = LoadBalancer.start(config, new ListenDefaults(InetAddress.getLoopbackAddress(), port, tlsPort));
-        await().atMost(PATIENCE)
+        await()
                 .ignoreExceptions()
                 .until(() -> new CookieClient(port).open(WIKI).status() == 302);
     }
@@ -498,7 +497,7 @@ class OidcLoginTest {
         configure("bob@example.com");
         balancer.reload();
 
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> browser.open("https://changing.test/").status() == 403);
     }
 
@@ -523,19 +522,19 @@ class OidcLoginTest {
         logIn(WIKI);
         provider.away = true;
         try {
-            Reply refusal = await().atMost(PATIENCE)
+            Reply refusal = await()
                     .until(() -> new CookieClient(port).open(WIKI), reply -> reply.status() != 302);
 
             assertThat(refusal.status()).isEqualTo(503);
             assertThat(refusal.header("X-Scrimp-Error")).isEqualTo("login-unavailable");
-            await().atMost(PATIENCE).until(() -> admin("status").contains("nobody can log in at " + provider.url()));
+            await().until(() -> admin("status").contains("nobody can log in at " + provider.url()));
             assertThat(browser.open(WIKI).status()).isEqualTo(200);
             assertThat(browser.send("POST", LOGOUT).body()).contains("logged out");
             assertThat(browser.cookies("wiki.test")).doesNotContainKey(SESSION);
         } finally {
             provider.away = false;
             for (String page : List.of(WIKI, WIKI + "second")) {
-                await().atMost(PATIENCE)
+                await()
                         .until(() -> new CookieClient(port).open(page).status() == 302);
             }
         }
@@ -544,25 +543,25 @@ class OidcLoginTest {
     @Test
     void aForeignProviderNeedsARule() throws IOException {
         assertThat(browser.open("https://world.test/").status()).isEqualTo(503);
-        await().atMost(PATIENCE).until(() -> admin("status").contains("would let in everybody who has an account"));
+        await().until(() -> admin("status").contains("would let in everybody who has an account"));
     }
 
     @Test
     void theLoadBalancerServesItsOwnProviderWithAPrivateAuthority() throws IOException {
-        Reply redirect = await().atMost(PATIENCE)
+        Reply redirect = await()
                 .until(() -> browser.open("https://served.test/"), reply -> reply.status() == 302);
         browser.open(served.authorize(redirect.header("Location"), claims -> claims.put("email_verified", false)));
 
         assertThat(browser.open("https://served.test/").body()).contains("X-webauth-user=[u-1]");
         assertThat(browser.open("https://distrusted.test/").status()).isEqualTo(503);
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> browser.open("https://distrusted.test/").status() == 503
                         && admin("status").contains("set oidc.ca"));
     }
 
     @Test
     void aProviderBehindItsOwnLoginIsAProblem() {
-        await().atMost(PATIENCE).until(() -> admin("status").contains("it is itself behind auth"));
+        await().until(() -> admin("status").contains("it is itself behind auth"));
     }
 
     @Test
@@ -600,7 +599,7 @@ class OidcLoginTest {
         browser.open("https://open.test/last?code=DE&id_token_hint=" + provider.secrets.get(0));
 
         Path log = directory.resolve("access.log");
-        await().atMost(PATIENCE)
+        await()
                 .untilAsserted(() -> assertThat(log)
                         .content()
                         .contains("/last?code=DE&id_token_hint=***", "/application?code=***&", "/callback?code=***&"));

@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 class DnsServerTest {
-    private static final Duration SOON = Duration.ofSeconds(30);
 
     @Test
     void closingFreesThePortAlsoWhileItsThreadIsBusy() throws Exception {
@@ -44,13 +43,13 @@ class DnsServerTest {
 
         Thread closing = new Thread(server::close);
         closing.start();
-        await().atMost(SOON).until(() -> closing.getState() == Thread.State.TIMED_WAITING || !closing.isAlive());
+        await().until(() -> closing.getState() == Thread.State.TIMED_WAITING || !closing.isAlive());
         goOn.complete(null);
 
-        await().atMost(SOON)
+        await()
                 .ignoreException(BindException.class)
                 .untilAsserted(() -> new DatagramSocket(address).close());
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() -> assertThatThrownBy(
                                 () -> new Socket(address.getAddress(), address.getPort()).close())
                         .isInstanceOf(ConnectException.class));

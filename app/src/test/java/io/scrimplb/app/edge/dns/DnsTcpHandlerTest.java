@@ -1,5 +1,6 @@
 package io.scrimplb.app.edge.dns;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -39,9 +40,8 @@ import org.xbill.DNS.Message;
 import org.xbill.DNS.Section;
 import org.xbill.DNS.Type;
 
-@Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Timeout(value = 600, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 class DnsTcpHandlerTest {
-    private static final Duration LONG = Duration.ofMinutes(10);
     private static final byte[] QUERY =
             DnsQueryHandlerTest.query("lb.test", Type.A).toWire();
     private static final byte[] FRAME = ByteBuffer.allocate(2 + QUERY.length)
@@ -129,7 +129,7 @@ class DnsTcpHandlerTest {
     @ValueSource(ints = {1, 64})
     @EnabledOnOs(OS.LINUX)
     void tooManyConnectionsCloseTheOldestOneOnly(int networks) throws IOException {
-        serve(LONG);
+        serve(NEVER);
         int limit = networks == 1 ? DnsTcpHandler.MAX_CONNECTIONS_PER_NETWORK : DnsTcpHandler.MAX_CONNECTIONS;
         for (int i = 0; i <= limit; i++) {
             assertAnswers(connect(i % networks));
@@ -141,7 +141,7 @@ class DnsTcpHandlerTest {
 
     @Test
     void pipelinedQueriesAreAnsweredAFewAtATimeSoThatOtherSocketsGetTheirTurn() throws IOException {
-        serve(LONG);
+        serve(NEVER);
         Socket socket = connect(0);
         socket.getOutputStream().write(frames(100));
         DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -171,7 +171,7 @@ class DnsTcpHandlerTest {
 
     @Test
     void aQueryThatIsTooLongIsNotAwaited() throws IOException {
-        serve(LONG);
+        serve(NEVER);
         Socket socket = connect(0);
         socket.getOutputStream().write(new byte[] {-1, -1});
 
@@ -180,7 +180,7 @@ class DnsTcpHandlerTest {
 
     @Test
     void aClientThatAsksAndNeverReadsIsClosed() throws IOException {
-        serve(LONG);
+        serve(NEVER);
         Socket socket = connect(0);
         byte[] many = frames(1_000);
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.edge.vip;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchIOException;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -40,6 +42,7 @@ class AddressMoversTest {
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void theHostsOwnAddressIsRefusedBecauseItWouldExpire() {
         String message = String.valueOf(catchIOException(new KernelAddresses(LOOPBACK, "lo")::check));
 

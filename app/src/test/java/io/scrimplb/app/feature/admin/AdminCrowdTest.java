@@ -1,9 +1,10 @@
 package io.scrimplb.app.feature.admin;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.StartException;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -18,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Other clients must not block health checks: an orchestrator restarts a load balancer whose check fails. */
-@Slow
+@Tag(Part.FLOODS)
 class AdminCrowdTest {
     private static final int CROWD = 200;
     private static final int QUESTIONS = 20;

@@ -1,5 +1,9 @@
 package io.scrimplb.app.feature.admin;
 
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -79,7 +83,7 @@ class AdminServerTest {
     private Answer ask(String method, String path, String body, List<String> headers) throws IOException {
         try (Socket socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout(PATIENCE_MILLIS);
             StringBuilder request = new StringBuilder(method + " " + path + " HTTP/1.1\r\nConnection: close\r\n");
             for (String header : headers) {
                 request.append(header).append("\r\n");
@@ -278,10 +282,18 @@ class AdminServerTest {
     private String exchange(String requests) throws IOException {
         try (Socket socket =
                 new Socket(InetAddress.getLoopbackAddress(), server.address().getPort())) {
-            socket.setSoTimeout(10_000);
+            socket.setSoTimeout(PATIENCE_MILLIS);
             socket.getOutputStream().write(requests.getBytes(StandardCharsets.UTF_8));
             return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
         }
+    }
+
+    @Test
+    @Tag(Part.TIMING)
+    void aConnectionIsClosedAfterItsLastResponseWithoutWaitingForATimeout() throws Exception {
+        start(null);
+        assertTimeout(AdminConnection.STEP, () -> get("/healthz"));
+        assertTimeout(AdminConnection.STEP, () -> exchange("nonsense\r\n\r\n"));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.feature.admin;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Claims;
@@ -36,7 +37,7 @@ class ResourceWorkersTest {
 
     private boolean served(Caller caller) throws InterruptedException {
         CountDownLatch ran = new CountDownLatch(1);
-        return workers.execute(caller, 0, ran::countDown) && ran.await(10, TimeUnit.SECONDS);
+        return workers.execute(caller, 0, ran::countDown) && ran.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static Caller announcer(String name) {
@@ -74,7 +75,7 @@ class ResourceWorkersTest {
         }
         end.countDown();
 
-        assertThat(served.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(served.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.scrimplb.app.feature.cluster;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -13,7 +15,6 @@ import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,7 +75,7 @@ class ClusterBootstrapTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void theFirstAndTheLatestSecretsAreKeptAndTheFirstStillMakesCookies() throws Exception {
         ScrimpConfig config = start("");
         ClusterIdentity identity = ClusterIdentity.ofLoadBalancer(config);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.feature.cluster;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.StartException;
@@ -130,7 +131,7 @@ class MovingMembershipTest {
         try (MovingMembership membership = membership()) {
             assertThat(first.closed).isFalse();
             network.countDown();
-            assertThat(moved.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(moved.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             assertThat(refused).hasValue(2);
             assertThat(second.closed).isFalse();
         }
@@ -144,7 +145,7 @@ class MovingMembershipTest {
             membership.threads().get(0).execute(heartbeat);
             assertThat(first.tasks).containsExactly(heartbeat);
             network.countDown();
-            assertThat(moved.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(moved.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             assertThat(second.tasks).containsExactly(heartbeat);
         }
     }
@@ -156,10 +157,10 @@ class MovingMembershipTest {
             CountDownLatch beforeMove = new CountDownLatch(1);
             membership.threads().get(0).execute(beforeMove::countDown);
             network.countDown();
-            assertThat(beforeMove.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(beforeMove.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             CountDownLatch between = new CountDownLatch(1);
             membership.threads().get(0).execute(between::countDown);
-            assertThat(between.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(between.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         }
     }
 
@@ -169,7 +170,7 @@ class MovingMembershipTest {
             AtomicInteger runs = new AtomicInteger();
             membership.whenJoined(runs::incrementAndGet);
             network.countDown();
-            assertThat(moved.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(moved.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             second.whenJoined.forEach(Runnable::run);
             assertThat(runs).hasValue(1);
             first.whenJoined.forEach(Runnable::run);
@@ -193,7 +194,7 @@ class MovingMembershipTest {
             return second;
         };
         try (MovingMembership membership = new MovingMembership(first, own, refusedOnce, moved::countDown)) {
-            assertThat(moved.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(moved.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             assertThat(membership.joined()).isTrue();
         }
     }

@@ -39,7 +39,6 @@ import org.junit.jupiter.api.io.TempDir;
 /** The test plays php-fpm, so that it decides when each byte comes. The real one is in WordPressIT. */
 final class FastCgiTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;
@@ -227,7 +226,7 @@ final class FastCgiTest {
                             .isLessThan(45_000_000);
                     if (read == chunk.length()) {
                         AtomicInteger before = new AtomicInteger(-1);
-                        await().atMost(PATIENCE).until(() -> before.getAndSet(written.get()) == written.get());
+                        await().until(() -> before.getAndSet(written.get()) == written.get());
                     }
                 }
                 script.get();
@@ -309,12 +308,12 @@ final class FastCgiTest {
         port = site.serve(site.settings(Optional.empty(), false, Optional.of(socket)));
 
         assertThat(ask(port, "GET /config.php").status()).isEqualTo(502);
-        await().atMost(PATIENCE).until(site::isFailing);
+        await().until(site::isFailing);
 
         try (ServerSocketChannel back = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             Files.delete(socket.getPath());
             back.bind(socket);
-            await().atMost(PATIENCE)
+            await()
                     .until(() -> !site.isFailing() && site.problems().isEmpty());
         }
     }

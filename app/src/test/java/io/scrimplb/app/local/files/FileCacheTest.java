@@ -69,7 +69,7 @@ final class FileCacheTest {
                 Optional.empty(),
                 AllowedDirs.ANY));
         long settled = System.currentTimeMillis() + FileCache.SETTLE_MILLIS;
-        await().atMost(Duration.ofMinutes(3)).until(() -> System.currentTimeMillis() > settled);
+        await().until(() -> System.currentTimeMillis() > settled);
 
         try (RawHttp client = new RawHttp(port)) {
             assertThat(ask(port, "GET /i/f", "Connection: close").body()).isEqualTo("plain");

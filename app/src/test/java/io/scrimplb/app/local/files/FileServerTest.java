@@ -35,7 +35,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class FileServerTest {
 
-    private static final Duration PATIENCE = Duration.ofMinutes(3);
 
     @TempDir
     Path directory;
@@ -234,7 +233,6 @@ final class FileServerTest {
             }
         }
         Awaitility.await()
-                .atMost(PATIENCE)
                 .until(() -> ask(port, "GET /a.txt", "Range: bytes=0-0,9-9").status() == 206);
     }
 
@@ -256,7 +254,7 @@ final class FileServerTest {
         Files.delete(current);
         site.link("current", "../site-private");
         assertThat(ask(port, "GET /key").status()).isEqualTo(503);
-        await().atMost(PATIENCE)
+        await()
                 .untilAsserted(() ->
                         assertThat(site.problems()).singleElement().asString().contains("leads out of allowed-dirs"));
     }

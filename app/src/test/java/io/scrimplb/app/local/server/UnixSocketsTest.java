@@ -63,7 +63,7 @@ final class UnixSocketsTest {
                 attacker.get();
             }
 
-            await().atMost(Duration.ofMinutes(3)).until(() -> connects(socket, allowed));
+            await().until(() -> connects(socket, allowed));
         }
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.accesslog;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -51,7 +52,7 @@ class QueuedAccessLogTest {
                 public void write(byte[] octets, int offset, int length) throws IOException {
                     stalled.countDown();
                     try {
-                        gate.await(10, TimeUnit.SECONDS);
+                        gate.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
                     } catch (InterruptedException e) {
                         Thread.currentThread().interrupt();
                     }
@@ -196,7 +197,7 @@ class QueuedAccessLogTest {
                         () -> new JsonLineFormat(address -> address), writer(target, new AtomicLong()))
                 .start();
         log.write(Records.full("/first", "x"));
-        assertThat(target.stalled.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(target.stalled.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         int records = 40_000;
         for (int i = 1; i < records; i++) {
             log.write(Records.full("/" + i, "x"));
@@ -219,7 +220,7 @@ class QueuedAccessLogTest {
                         () -> new JsonLineFormat(address -> address), writer(target, new AtomicLong()))
                 .start();
         log.write(Records.full("/first", "x"));
-        assertThat(target.stalled.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(target.stalled.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         String agent = "a".repeat(100_000);
         for (int i = 0; i < 1_000; i++) {
             log.write(Records.full("/", agent));

@@ -137,7 +137,6 @@ class AlertsTest {
     private void advanceUntil(BooleanSupplier done) {
         await().pollInSameThread()
                 .pollInterval(Duration.ofMillis(2))
-                .atMost(Duration.ofSeconds(20))
                 .until(() -> {
                     clock.advance(Duration.ofMillis(100));
                     workers.forEach(worker -> worker.advance(Duration.ofMillis(100)));

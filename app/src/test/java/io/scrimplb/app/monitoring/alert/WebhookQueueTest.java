@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.alert;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.json.JsonMapper;
@@ -125,7 +126,7 @@ class WebhookQueueTest {
     }
 
     private static String next(BlockingQueue<String> from) throws InterruptedException {
-        String next = from.poll(20, TimeUnit.SECONDS);
+        String next = from.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(next).as("something in time").isNotNull();
         return next;
     }

@@ -1,5 +1,8 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -16,6 +19,7 @@ import org.junit.jupiter.api.Test;
 
 class DoctorTest {
     @Test
+    @Tag(Part.TIMING)
     void aCheckThatFailsOrHangsIsUnknownAndTheOthersCount() {
         Doctor doctor = new Doctor(
                 List.of(
@@ -67,8 +71,8 @@ class DoctorTest {
         await().until(() -> waiting.getState() == Thread.State.WAITING);
         end.countDown();
 
-        assertThat(first).failsWithin(Duration.ofSeconds(10));
-        assertThat(second).failsWithin(Duration.ofSeconds(10));
+        assertThat(first).failsWithin(PATIENCE);
+        assertThat(second).failsWithin(PATIENCE);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.app.monitoring.doctor;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.FeatureContext;
@@ -32,11 +33,10 @@ import org.junit.jupiter.api.Test;
 class PortCheckTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
-    private static final Duration LIMIT = Duration.ofSeconds(10);
 
     private final SimulatedNetwork network = new SimulatedNetwork();
-    private final PeerProbe own = join("lb-a", "1.0", Clock.systemUTC(), LIMIT);
-    private PeerProbe other = join("lb-b", "1.0", Clock.systemUTC(), LIMIT);
+    private final PeerProbe own = join("lb-a", "1.0", Clock.systemUTC(), PATIENCE);
+    private PeerProbe other = join("lb-b", "1.0", Clock.systemUTC(), PATIENCE);
     private ServerSocket cluster;
     private ServerSocket open;
     private int closed;
@@ -59,7 +59,7 @@ class PortCheckTest {
     @Test
     void messagesKeepTheirText() {
         other.close();
-        other = join("lb-b", "1.0", Clock.fixed(Instant.ofEpochMilli(17), ZoneOffset.UTC), LIMIT);
+        other = join("lb-b", "1.0", Clock.fixed(Instant.ofEpochMilli(17), ZoneOffset.UTC), PATIENCE);
         List<String> sent = new CopyOnWriteArrayList<>();
         network.tap(message -> sent.add(message.topic() + ": " + message.text()));
         int port = open.getLocalPort();
@@ -98,7 +98,7 @@ class PortCheckTest {
     @Test
     void findsClocksAndVersionsThatDiffer() {
         other.close();
-        other = join("lb-b", "0.9", Clock.offset(Clock.systemUTC(), Duration.ofSeconds(-90)), LIMIT);
+        other = join("lb-b", "0.9", Clock.offset(Clock.systemUTC(), Duration.ofSeconds(-90)), PATIENCE);
 
         List<Diagnosis> findings = check(open.getLocalPort());
 

@@ -1,5 +1,8 @@
 package io.scrimplb.app.process.handover;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -26,7 +29,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Open files and sockets on their way to another process. */
 class DescriptorSocketTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
 
     @TempDir
     Path directory;
@@ -42,9 +44,9 @@ class DescriptorSocketTest {
         Path to = directory.resolve("to");
         try (DescriptorSocket receiver = DescriptorSocket.listen(to)) {
             CompletableFuture<List<Integer>> receiving = CompletableFuture.supplyAsync(() -> receive(receiver, 2));
-            DescriptorSocket.send(to, List.of(pipe[0].intValue(), pipe[1].intValue()), SOON);
+            DescriptorSocket.send(to, List.of(pipe[0].intValue(), pipe[1].intValue()), PATIENCE);
 
-            List<Integer> received = receiving.get(10, TimeUnit.SECONDS);
+            List<Integer> received = receiving.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             ByteBuffer word = ByteBuffer.allocateDirect(1).put((byte) 7).flip();
             new FileDescriptor(received.get(1)).write(word, 0, 1);
             ByteBuffer read = ByteBuffer.allocateDirect(1);
@@ -61,7 +63,7 @@ class DescriptorSocketTest {
 
     private static List<Integer> receive(DescriptorSocket from, int count) {
         try {
-            return from.receive(count, SOON);
+            return from.receive(count, PATIENCE);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
@@ -71,9 +73,9 @@ class DescriptorSocketTest {
     void aSenderThatEndsTooEarlyIsNoticed() throws Exception {
         Path to = directory.resolve("to");
         try (DescriptorSocket receiver = DescriptorSocket.listen(to)) {
-            DescriptorSocket.send(to, List.of(), SOON);
+            DescriptorSocket.send(to, List.of(), PATIENCE);
 
-            assertThatThrownBy(() -> receiver.receive(1, SOON)).hasMessageContaining("only 0 of 1");
+            assertThatThrownBy(() -> receiver.receive(1, NEVER)).hasMessageContaining("only 0 of 1");
         }
     }
 

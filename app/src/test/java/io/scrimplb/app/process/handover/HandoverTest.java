@@ -1,5 +1,7 @@
 package io.scrimplb.app.process.handover;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -36,7 +38,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What the running process does for a new one, however that one behaves, and the other way round. */
 class HandoverTest {
-    private static final Duration SOON = Duration.ofSeconds(20);
     private static final ListenAddress ADDRESS =
             ListenAddress.tcp(new InetSocketAddress(InetAddress.getLoopbackAddress(), 443));
     private static final String LOCK = "cluster";
@@ -56,7 +57,7 @@ class HandoverTest {
         assumeTrue(SocketApi.EPOLL.missing() == null);
         pipe = FileDescriptor.pipe();
         state = new StateDirectory(directory);
-        server = open(SOON);
+        server = open(NEVER);
     }
 
     private HandoverServer open(Duration startLimit) {
@@ -129,7 +130,7 @@ class HandoverTest {
     }
 
     private void awaitCalls(String... expected) {
-        await().atMost(SOON).untilAsserted(() -> assertThat(calls).containsExactly(expected));
+        await().untilAsserted(() -> assertThat(calls).containsExactly(expected));
     }
 
     @Test
@@ -150,7 +151,7 @@ class HandoverTest {
         awaitCalls("release", "replaced");
         // The next one can listen at the same place.
         server.close();
-        server = open(SOON);
+        server = open(NEVER);
         find().close();
     }
 
@@ -158,7 +159,7 @@ class HandoverTest {
     void theNewProcessWaitsForAHoldButNotForEver() throws Exception {
         try (RunningProcess running = find()) {
             questionsUntilRelease.set(3);
-            running.awaitHolds(SOON, () -> false);
+            running.awaitHolds(NEVER, () -> false);
             assertThat(questionsUntilRelease.get()).isNegative();
 
             questionsUntilRelease.set(Integer.MAX_VALUE);
@@ -185,9 +186,9 @@ class HandoverTest {
                 DescriptorSocket receiver = DescriptorSocket.listen(
                         state.below(HandoverServer.DIRECTORY).path().resolve("to"))) {
             connection.send(connection.message("hello").put("protocol", 1));
-            connection.receive("welcome", SOON);
+            connection.receive("welcome", PATIENCE);
             connection.send(connection.message("sockets").put("to", "to"));
-            HandoverState inherited = HandoverState.receive(connection.receive("sockets", SOON), receiver);
+            HandoverState inherited = HandoverState.receive(connection.receive("sockets", PATIENCE), receiver);
             new FileDescriptor(inherited.sockets().get(ADDRESS).get(0)).close();
         }
         awaitCalls("keep");
@@ -210,7 +211,7 @@ class HandoverTest {
     @Test
     void aProcessCanBeReplacedAsSoonAsTheOneBeforeItHasEnded() {
         HandoverServer hanging = server;
-        server = open(SOON);
+        server = open(NEVER);
 
         hanging.close();
 
@@ -228,9 +229,9 @@ class HandoverTest {
                 assertThat(connection.isOpen()).isTrue();
                 accepted.write(ByteBuffer.wrap("{\"type\":\"released\"}\n".getBytes(StandardCharsets.UTF_8)));
                 assertThat(connection.isOpen()).isTrue();
-                connection.receive("released", SOON);
+                connection.receive("released", PATIENCE);
                 accepted.close();
-                await().atMost(SOON).until(() -> !connection.isOpen());
+                await().until(() -> !connection.isOpen());
             }
         }
     }
@@ -246,7 +247,7 @@ class HandoverTest {
 
     /** The running process needs a moment to notice the end of the last new one. */
     private void awaitReplaceable() {
-        await().atMost(SOON).ignoreExceptions().until(() -> {
+        await().ignoreExceptions().until(() -> {
             find().close();
             return true;
         });
@@ -256,7 +257,7 @@ class HandoverTest {
     void aNewProcessThatHangsWithThePortsIsEnded() throws Exception {
         server.close();
         server = open(Duration.ofMillis(100));
-        Process hanging = new ProcessBuilder("sleep", "60").start();
+        Process hanging = new ProcessBuilder("sleep", String.valueOf(PATIENCE.toSeconds())).start();
         try (HandoverConnection connection = stranger();
                 DescriptorSocket receiver = DescriptorSocket.listen(
                         state.below(HandoverServer.DIRECTORY).path().resolve("to"))) {
@@ -265,13 +266,13 @@ class HandoverTest {
                     .put("protocol", 1)
                     .put("version", "2")
                     .put("pid", hanging.pid()));
-            connection.receive("welcome", SOON);
+            connection.receive("welcome", PATIENCE);
             connection.send(connection.message("sockets").put("to", "to"));
-            HandoverState.receive(connection.receive("sockets", SOON), receiver);
+            HandoverState.receive(connection.receive("sockets", PATIENCE), receiver);
             connection.send(connection.message("release"));
-            connection.receive("released", SOON);
+            connection.receive("released", PATIENCE);
 
-            assertThatThrownBy(() -> connection.receive("goodbye", SOON)).hasMessage("the running process goes on");
+            assertThatThrownBy(() -> connection.receive("goodbye", PATIENCE)).hasMessage("the running process goes on");
         }
         awaitCalls("release", "resume");
         assertThat(hanging.waitFor()).isNotZero();
@@ -297,7 +298,7 @@ class HandoverTest {
         try (HandoverConnection connection = stranger()) {
             connection.send(connection.message("hello").put("protocol", 2).put("a field", "of the future"));
 
-            assertThatThrownBy(() -> connection.receive("welcome", SOON))
+            assertThatThrownBy(() -> connection.receive("welcome", PATIENCE))
                     .hasMessage("version 1 cannot be replaced by this one without a restart");
         }
         assertThat(calls).isEmpty();

@@ -1,5 +1,7 @@
 package io.scrimplb.app.process.handover;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -39,7 +41,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Two proxies listen with the same sockets, with different numbers of event loops and different listeners. */
 class ProxyHandoverTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
 
     @TempDir
     Path directory;
@@ -90,7 +91,7 @@ class ProxyHandoverTest {
 
     /** The status line for a request, which no route matches. */
     private static String answer(Socket client) throws IOException {
-        client.setSoTimeout((int) SOON.toMillis());
+        client.setSoTimeout(PATIENCE_MILLIS);
         client.getOutputStream().write("GET / HTTP/1.1\r\nHost: a.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
         return new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.US_ASCII)).readLine();
     }
@@ -116,7 +117,7 @@ class ProxyHandoverTest {
             clients.add(new Socket(address.getAddress(), address.getPort()));
         }
 
-        assertThat(before.drain(SOON, false)).isTrue();
+        assertThat(before.drain(PATIENCE, false)).isTrue();
         before.close();
         next.handover().accept();
 
@@ -140,7 +141,7 @@ class ProxyHandoverTest {
         assertThat(next.handover().shared()).containsExactly(ListenAddress.tcp(kept));
         assertThat(answer(removed)).startsWith("HTTP/1.1 ");
         before.handover().shareOnly(next.handover().shared());
-        before.drain(SOON, false);
+        before.drain(PATIENCE, false);
         before.close();
 
         assertThat(answer(kept)).startsWith("HTTP/1.1 ");
@@ -168,7 +169,7 @@ class ProxyHandoverTest {
             listen(next, address);
             next.handover().accept();
 
-            client.setSoTimeout((int) SOON.toMillis());
+            client.setSoTimeout(PATIENCE_MILLIS);
             assertThat(client.getInputStream().read()).isEqualTo('H');
         }
     }
@@ -203,7 +204,7 @@ class ProxyHandoverTest {
 
             next.handover().accept();
 
-            client.setSoTimeout((int) SOON.toMillis());
+            client.setSoTimeout(PATIENCE_MILLIS);
             assertThat(client.getInputStream().read()).isEqualTo('H');
         }
     }
@@ -217,7 +218,7 @@ class ProxyHandoverTest {
         ProxyEngine next = successor(before, 2);
         listen(next, address);
         next.handover().accept();
-        next.drain(SOON, false);
+        next.drain(PATIENCE, false);
         next.close();
         before.handover().shareOnly(Set.of());
 

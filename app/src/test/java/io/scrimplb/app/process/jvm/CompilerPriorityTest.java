@@ -29,7 +29,7 @@ class CompilerPriorityTest {
 
             CompilerPriority.lower("test-lowered");
 
-            await().atMost(Duration.ofSeconds(30)).until(() -> nice(lowered) >= 5);
+            await().until(() -> nice(lowered) >= 5);
             assertThat(nice(other)).isEqualTo(before);
         } finally {
             end.countDown();

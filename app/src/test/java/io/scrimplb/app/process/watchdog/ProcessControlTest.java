@@ -1,5 +1,6 @@
 package io.scrimplb.app.process.watchdog;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
@@ -33,7 +34,7 @@ class ProcessControlTest {
     void theProcessEndsEvenIfNobodyReadsItsOutput() throws Exception {
         Process process = start(Blocked.class);
 
-        assertThat(process.waitFor(60, TimeUnit.SECONDS)).as("it has ended").isTrue();
+        assertThat(process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).as("it has ended").isTrue();
         assertThat(process.exitValue()).isEqualTo(1);
     }
 

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.condition;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.BackendCondition;
@@ -23,7 +24,6 @@ class DrainTrackerTest {
     private static final Member BACKEND = member("backend", Role.BACKEND);
     private static final Member FIRST = member("lb1", Role.LOAD_BALANCER);
     private static final Member SECOND = member("lb2", Role.LOAD_BALANCER);
-    private static final Duration LONG = Duration.ofSeconds(20);
 
     private final List<BackendCondition> told = new ArrayList<>();
     private final DrainTracker tracker = new DrainTracker();
@@ -102,7 +102,7 @@ class DrainTrackerTest {
         see(FIRST);
         reports.leave();
         answer(FIRST, Map.of("blog", 1));
-        CompletableFuture<DrainStatus> left = CompletableFuture.supplyAsync(() -> awaitLeave(LONG));
+        CompletableFuture<DrainStatus> left = CompletableFuture.supplyAsync(() -> awaitLeave(NEVER));
         assertThat(left).isNotDone();
 
         answer(FIRST, Map.of());
@@ -124,7 +124,7 @@ class DrainTrackerTest {
         see();
         reports.leave();
 
-        assertThat(awaitLeave(LONG).loadBalancers()).isEmpty();
+        assertThat(awaitLeave(NEVER).loadBalancers()).isEmpty();
     }
 
     private DrainStatus awaitLeave(Duration limit) {

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.condition;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -150,6 +152,7 @@ class MemberConditionsTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aHoldEndsAfterItsBackendHasLeft() {
         conditions.known(KNOWN);
         conditions.conditionChanged(WEB, holding(Map.of("db", HoldMode.PAUSE)));

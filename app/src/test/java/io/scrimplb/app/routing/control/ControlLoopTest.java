@@ -1,5 +1,9 @@
 package io.scrimplb.app.routing.control;
 
+import static org.junit.jupiter.api.Assertions.assertTimeout;
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -170,7 +174,7 @@ class ControlLoopTest {
 
         for (int i = 0; i < 2; i++) {
             ControlStatus status =
-                    loop.change(registry -> registry.leased(blog)).get(10, TimeUnit.SECONDS);
+                    loop.change(registry -> registry.leased(blog)).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
 
             assertThat(last().routes()).hasSize(1);
             assertThat(status.registry().leases()).hasSize(1);
@@ -218,6 +222,7 @@ class ControlLoopTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aBurstOfJoinsIsAFewSwaps() {
         start(this::record, Duration.ofSeconds(1), Duration.ofSeconds(5));
         Member[] members = new Member[100];
@@ -287,7 +292,7 @@ class ControlLoopTest {
                 Duration.ofSeconds(5));
         loop.viewChanged(view(backend(1)));
         loop.announced(backend(1), announcement(1, http("app1")), FACTS);
-        assertThat(entered.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(entered.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         for (int revision = 2; revision <= 10_000; revision++) {
             loop.announced(backend(1), announcement(revision, http("app" + revision)), FACTS);
         }
@@ -326,6 +331,13 @@ class ControlLoopTest {
                 .anyMatch(problem -> problem.message().contains("10.0.0.9")));
     }
 
+    /** The loop also wakes up every 30 seconds, which would hide a missed wake-up from the other tests. */
+    @Test
+    @Tag(Part.TIMING)
+    void eventsAndRetriesWakeTheLoop() {
+        assertTimeout(Duration.ofSeconds(10), this::aFailedSwapIsRetried);
+    }
+
     @Test
     void aClosedLoopAppliesNothing() {
         start(this::record, Duration.ZERO, Duration.ofMillis(20));
@@ -339,7 +351,7 @@ class ControlLoopTest {
 
     private static void awaitQuietly(CountDownLatch latch) {
         try {
-            latch.await(10, TimeUnit.SECONDS);
+            latch.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

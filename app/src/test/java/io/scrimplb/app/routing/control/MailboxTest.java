@@ -15,7 +15,6 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@Timeout(10)
 class MailboxTest {
     private static final Member WEB =
             new Member("1", "web", Role.BACKEND, InetSocketAddress.createUnresolved("10.0.0.2", 9999));

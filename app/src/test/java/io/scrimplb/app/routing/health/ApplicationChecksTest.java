@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.health;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -32,10 +33,10 @@ final class ApplicationChecksTest {
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
             checked.acquire();
             first.stop(0);
-            assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo("blog/" + port + " false");
+            assertThat(told.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo("blog/" + port + " false");
 
             HttpServer second = application(port, checked);
-            assertThat(told.poll(10, TimeUnit.SECONDS)).isEqualTo("blog/" + port + " true");
+            assertThat(told.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo("blog/" + port + " true");
             second.stop(0);
         }
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.health;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.FeatureContext;
@@ -67,7 +68,7 @@ class SharedHealthChecksTest {
 
             shared.follow(Set.of(silent), Set.of(self));
 
-            assertThat(checked.tryAcquire(10, 30, TimeUnit.SECONDS))
+            assertThat(checked.tryAcquire(10, PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                     .as("more checks than one a minute")
                     .isTrue();
         }

@@ -1,5 +1,8 @@
 package io.scrimplb.app.routing.lease;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -33,7 +36,6 @@ import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -145,7 +147,7 @@ class LeaseServiceTest {
     }
 
     private LeaseView announce(LeaseRequest request) throws Exception {
-        return leases.announce(request).get(20, TimeUnit.SECONDS).result();
+        return leases.announce(request).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).result();
     }
 
     @Test
@@ -186,7 +188,7 @@ class LeaseServiceTest {
         List<LeasedApplication> known = open();
 
         assertThat(known).extracting(LeasedApplication::id).containsExactly(before.id());
-        assertThat(leases.list(Claims.UNLIMITED).get(20, TimeUnit.SECONDS))
+        assertThat(leases.list(Claims.UNLIMITED).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .singleElement()
                 .satisfies(after -> assertThat(after.left()).isLessThanOrEqualTo(before.left()));
     }
@@ -223,7 +225,7 @@ class LeaseServiceTest {
         // With its full time, because renewals are not written at once.
         assertThat(file).content().contains("blog.test", "\"left-ms\":60000");
 
-        leases.end("blog", HERE, Claims.UNLIMITED).get(20, TimeUnit.SECONDS);
+        leases.end("blog", HERE, Claims.UNLIMITED).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(file).content().doesNotContain("blog.test");
     }
 
@@ -237,13 +239,14 @@ class LeaseServiceTest {
         network.partition("other");
 
         assertThat(leases.announce(request(RefusingAddress.portForLater(), Claims.UNLIMITED, "blog.test"))
-                        .get(20, TimeUnit.SECONDS)
+                        .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
                         .replication()
                         .message())
                 .isEqualTo("provisional: saved on 1 of 2: other is away");
     }
 
     @Test
+    @Tag(Part.TIMING)
     void timersDoNotKeepItsThreadAfterTheEnd() throws Exception {
         Set<Thread> others = threadsOfLeases();
         stop();
@@ -266,7 +269,7 @@ class LeaseServiceTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void theRegularComparisonGoesOnAfterAnError() throws Exception {
         announce(request(8081, Claims.UNLIMITED, "blog.test"));
         stop();
@@ -283,7 +286,7 @@ class LeaseServiceTest {
 
         open();
 
-        await().atMost(Duration.ofSeconds(40)).until(() -> digests.get() > 2);
+        await().until(() -> digests.get() > 2);
     }
 
     @Test
@@ -319,7 +322,7 @@ class LeaseServiceTest {
         leases.close();
         busy.complete(null);
 
-        assertThatThrownBy(() -> inFlight.get(10, TimeUnit.SECONDS))
+        assertThatThrownBy(() -> inFlight.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .hasCauseInstanceOf(LeaseException.class)
                 .hasMessageContaining("stopping; ask another one");
     }
@@ -331,14 +334,14 @@ class LeaseServiceTest {
         LeaseView tokens = announce(request(port, EXAMPLE_COM, "blog.example.com"));
 
         assertThat(tokens.problems()).anyMatch(problem -> problem.startsWith("application blog@"));
-        assertThat(leases.list(EXAMPLE_COM).get(20, TimeUnit.SECONDS))
+        assertThat(leases.list(EXAMPLE_COM).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .extracting(LeaseView::id)
                 .containsExactly(tokens.id());
         assertThat(leases.end("blog", HERE, EXAMPLE_COM)
-                        .get(20, TimeUnit.SECONDS)
+                        .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
                         .result())
                 .containsExactly(tokens.id());
-        assertThat(leases.list(Claims.UNLIMITED).get(20, TimeUnit.SECONDS))
+        assertThat(leases.list(Claims.UNLIMITED).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .extracting(LeaseView::id)
                 .containsExactly(operators.id());
         assertThat(control.status().registry().leases()).hasSize(1);

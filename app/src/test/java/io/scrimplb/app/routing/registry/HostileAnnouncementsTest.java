@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.ApplicationDefaults;
@@ -10,7 +12,6 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.testing.LiveHeap;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Measures heap and time for random announcements of the maximum size, from members with join tokens. */
-@Slow
+@Tag(Part.FLOODS)
 class HostileAnnouncementsTest {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -219,6 +221,7 @@ class RegistryQuotaTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void manyApplicationsOnTheSameHostsAreAssignedInTime() {
         TestCluster cluster = new TestCluster();
         for (int guest = 0; guest < 10; guest++) {

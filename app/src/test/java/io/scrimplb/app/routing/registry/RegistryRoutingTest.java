@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.registry;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static io.scrimplb.app.routing.registry.TestCluster.application;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
@@ -12,7 +14,6 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.testing.Slow;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
@@ -335,7 +336,7 @@ class RegistryRoutingTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.FLOODS)
     void aHundredApplicationsOnEachOfThreeHundredMembersAreServed() {
         Application[] hundred = new Application[100];
         for (int i = 0; i < hundred.length; i++) {

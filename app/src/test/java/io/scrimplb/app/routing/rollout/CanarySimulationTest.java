@@ -1,10 +1,11 @@
 package io.scrimplb.app.routing.rollout;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.RolloutSettings;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -59,7 +60,7 @@ class CanarySimulationTest {
 
     @ParameterizedTest
     @MethodSource("cases")
-    @Slow
+    @Tag(Part.SCENARIOS)
     void theVerdictIsNearlyAlwaysRight(Case version) {
         RolloutSettings settings = SimulatedBalancer.automatic();
         int[] usual = buckets(1);

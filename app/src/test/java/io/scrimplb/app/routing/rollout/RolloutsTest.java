@@ -1,5 +1,7 @@
 package io.scrimplb.app.routing.rollout;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -7,7 +9,6 @@ import io.scrimplb.app.config.ApplicationVersion;
 import io.scrimplb.app.config.RolloutSettings.Prefer;
 import io.scrimplb.proxy.spec.SplitSpec;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
-import io.scrimplb.testing.Slow;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
@@ -545,7 +546,7 @@ class RolloutsTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void notesAboutUnknownApplicationsAreLimitedAndForgotten() {
         RolloutState state = RolloutState.first(ApplicationVersion.of("1"), 1);
         for (int i = 0; i < 2 * Rollouts.MAX_EXPECTED; i++) {

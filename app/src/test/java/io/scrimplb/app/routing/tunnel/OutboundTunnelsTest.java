@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.tunnel;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -49,7 +50,7 @@ final class OutboundTunnelsTest {
     void aLoadBalancerThatLeftIsStillDialledButIsNoProblem() throws IOException {
         try (ServerSocket port = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
                 OutboundTunnels tunnels = new OutboundTunnels(PLAIN, asked -> Destination.NONE, Optional::empty)) {
-            port.setSoTimeout(30_000);
+            port.setSoTimeout(PATIENCE_MILLIS);
             Member lb = new Member("lb", "lb", Role.LOAD_BALANCER, (InetSocketAddress) port.getLocalSocketAddress());
             Instant before = Instant.now();
             Instant later = before.plusSeconds(600);
@@ -57,7 +58,7 @@ final class OutboundTunnelsTest {
             tunnels.viewChanged(new ClusterView(SELF, List.of(lb, SELF), Set.of()));
             port.accept().close();
 
-            await().atMost(Duration.ofSeconds(30))
+            await()
                     .untilAsserted(() -> assertThat(problems(tunnels, later))
                             .singleElement()
                             .asString()

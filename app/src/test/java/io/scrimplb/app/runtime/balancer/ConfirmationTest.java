@@ -1,6 +1,5 @@
 package io.scrimplb.app.runtime.balancer;
 
-import static io.scrimplb.app.runtime.balancer.InProcessBalancer.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -66,7 +65,7 @@ final class ConfirmationTest {
     }
 
     private void awaitStatus(String host, int status) {
-        await().atMost(PATIENCE).until(() -> lb.plain(host, "GET /").status() == status);
+        await().until(() -> lb.plain(host, "GET /").status() == status);
     }
 
     @Test
@@ -165,11 +164,11 @@ final class ConfirmationTest {
                 Files.readString(file) + "backend-config: {applications: [{name: sick, port: " + port
                         + ", domains: sick.test, health: {path: /wrong, interval: 1s, down: 1, up: 1}}]}");
         lb.admin("POST /api/v1/reload", "");
-        await().atMost(PATIENCE).until(() -> state("sick").equals("unhealthy"));
+        await().until(() -> state("sick").equals("unhealthy"));
 
         lb.admin("PATCH" + CONFIG + "applications/sick", "{'health': {'path': '/', 'interval': '1s', 'up': 1}}")
                 .json();
-        await().atMost(PATIENCE).until(() -> state("sick").equals("fit"));
+        await().until(() -> state("sick").equals("fit"));
     }
 
     private String state(String application) throws IOException {

@@ -1,7 +1,6 @@
 package io.scrimplb.app.runtime.balancer;
 
 import static io.scrimplb.app.runtime.balancer.InProcessBalancer.ADMIN_TOKEN;
-import static io.scrimplb.app.runtime.balancer.InProcessBalancer.PATIENCE;
 import static io.scrimplb.app.runtime.balancer.InProcessBalancer.bearer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -131,7 +130,7 @@ final class ConsoleLoginTest {
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 
         // Wrong tokens from the same address keep out neither a session nor the admin address.
-        await().atMost(PATIENCE)
+        await()
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> ask("GET /metrics", "", bearer("scrimp-api-a.b")).status() == 429);
         assertThat(lb.admin("GET /metrics", "", "wrong").status()).isEqualTo(401);
@@ -158,7 +157,7 @@ final class ConsoleLoginTest {
         lb.start(console(""));
         InProcessBalancer other = balancer("b").joining(lb).start(console(""));
         for (InProcessBalancer each : List.of(lb, other)) {
-            await().atMost(PATIENCE)
+            await()
                     .until(() -> each.admin("GET /api/v1/config", "")
                                     .json()
                                     .at("/load-balancers/present")
@@ -169,10 +168,10 @@ final class ConsoleLoginTest {
         JsonNode link = lb.admin("POST /api/v1/tickets", "").json();
         String ticket = link.path("ticket").asText();
         assertThat(link.path("url").asText()).isEqualTo("https://" + HOST + ":" + lb.https + "/#/login/" + ticket);
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> other.admin("GET /api/v1/tokens", "").body().contains("link"));
         String owner = token(redeem(other, ticket));
-        await().atMost(PATIENCE).until(() -> who(owner).equals("console operator true"));
+        await().until(() -> who(owner).equals("console operator true"));
         assertThat(redeem(lb, ticket).status()).isEqualTo(401);
         assertThat(redeem(other, ticket).status()).isEqualTo(401);
 
@@ -224,7 +223,7 @@ final class ConsoleLoginTest {
         assertThat(logIn("eve", "secret", "X-Forwarded-For: 203.0.113.8").status())
                 .isEqualTo(401);
 
-        await().atMost(PATIENCE)
+        await()
                 .pollInterval(Duration.ofMillis(1))
                 .until(() ->
                         logIn("admin", "guess", "X-Forwarded-For: 203.0.113.7").status() == 403);
@@ -281,7 +280,7 @@ final class ConsoleLoginTest {
         lb.start(login + console("login: sso, operators: {groups: admins}, viewers: {emails: '@a.test'}"));
 
         assertThat(ask("GET" + SESSION, "").json().path("login-url").asText()).isEqualTo("/login");
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> ask("GET /login", "", "Remote-Groups: admins").status() == 401);
         assertThat(ask("GET /login", "", "Cookie: Remote-Email=eve@b.test", "Remote-Groups: admins")
                         .status())
@@ -304,7 +303,7 @@ final class ConsoleLoginTest {
                                 .formatted(provider.url(), TestProvider.CLIENT, TestProvider.SECRET)
                         + console("login: sso, operators: {emails: anna@a.test}"));
 
-        Response begun = await().atMost(PATIENCE)
+        Response begun = await()
                 .until(() -> ask("GET /login", "", "Accept: text/html"), one -> one.status() == 302);
         String callback =
                 provider.authorize(begun.headers("Location").get(0), claims -> claims.put("email", "anna@a.test"));
@@ -346,17 +345,17 @@ final class ConsoleLoginTest {
                 .startsWith("http://127.0.0.1:");
 
         lb.reload(applications + console(""));
-        await().atMost(PATIENCE)
+        await()
                 .ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> ask("GET" + SESSION, "").body().contains("ways"));
-        await().atMost(PATIENCE).until(() -> lb.plain(HOST, "GET /").status() / 100 == 3);
+        await().until(() -> lb.plain(HOST, "GET /").status() / 100 == 3);
         assertThat(lb.plain("x.a.test", "GET /").body()).isEqualTo("all");
         assertThat(lb.admin("POST /api/v1/local-applications", "{'application': 'x=9," + HOST + "/x'}")
                         .body())
                 .contains("is the domain of the console");
 
         lb.reload(applications + certificates);
-        await().atMost(PATIENCE).until(() -> ask("GET" + SESSION, "").body().equals("thief"));
+        await().until(() -> ask("GET" + SESSION, "").body().equals("thief"));
     }
 
     @ParameterizedTest

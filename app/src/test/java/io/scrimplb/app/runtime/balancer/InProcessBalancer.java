@@ -1,5 +1,6 @@
 package io.scrimplb.app.runtime.balancer;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -33,7 +34,6 @@ import javax.net.ssl.TrustManagerFactory;
 
 /** A load balancer in this JVM with a secret and an admin-token, and clients for its ports. JSON is written with single quotes. */
 public final class InProcessBalancer implements AutoCloseable {
-    public static final Duration PATIENCE = Duration.ofSeconds(180);
     public static final String ADMIN_TOKEN = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
     private static final String SECRET = ClusterSecret.generate().reveal();
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
@@ -90,7 +90,7 @@ public final class InProcessBalancer implements AutoCloseable {
                         .load(new LoadRequest(
                                 Optional.of(write(keys)), Optional.of(Role.LOAD_BALANCER), Overrides.NONE)),
                 new ListenDefaults(HERE, http, https));
-        await().atMost(PATIENCE).until(() -> running.notReady().isEmpty());
+        await().until(() -> running.notReady().isEmpty());
         return this;
     }
 
@@ -147,7 +147,7 @@ public final class InProcessBalancer implements AutoCloseable {
         parameters.setServerNames(List.of(new SNIHostName(host)));
         parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
-        socket.setSoTimeout((int) PATIENCE.toMillis());
+        socket.setSoTimeout(PATIENCE_MILLIS);
         return socket;
     }
 
@@ -158,7 +158,7 @@ public final class InProcessBalancer implements AutoCloseable {
     private static Response send(Socket socket, String host, String line, String body, String... headers)
             throws IOException {
         try (socket) {
-            socket.setSoTimeout((int) PATIENCE.toMillis());
+            socket.setSoTimeout(PATIENCE_MILLIS);
             List<String> lines =
                     new ArrayList<>(List.of(line + " HTTP/1.0", "Host: " + host, "Content-Length: " + body.length()));
             lines.addAll(List.of(headers));

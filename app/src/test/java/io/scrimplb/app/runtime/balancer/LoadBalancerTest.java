@@ -54,7 +54,7 @@ final class LoadBalancerTest {
     }
 
     private void assertNoThreadIsLeft() {
-        await().atMost(Duration.ofSeconds(30))
+        await()
                 .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
                         .filteredOn(thread -> !before.contains(thread))
                         .noneMatch(thread -> thread.getName().startsWith("scrimp-")));
@@ -76,7 +76,7 @@ final class LoadBalancerTest {
     @Test
     void afterTheReleaseOnlyThePortsForClientsAreOpen() throws Exception {
         try (LoadBalancer balancer = start()) {
-            await().atMost(Duration.ofSeconds(30))
+            await()
                     .until(() -> balancer.notReady().isEmpty());
 
             balancer.release();

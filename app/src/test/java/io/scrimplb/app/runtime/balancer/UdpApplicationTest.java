@@ -56,7 +56,7 @@ final class UdpApplicationTest {
     }
 
     private void awaitDatagram() {
-        await().atMost(InProcessBalancer.PATIENCE)
+        await()
                 .ignoreException(SocketTimeoutException.class)
                 .until(() -> {
                     send();
@@ -66,7 +66,7 @@ final class UdpApplicationTest {
     }
 
     private void awaitText(String path, String text) {
-        await().atMost(InProcessBalancer.PATIENCE)
+        await()
                 .untilAsserted(
                         () -> assertThat(lb.admin("GET " + path, "").body()).contains(text));
     }
@@ -103,7 +103,7 @@ final class UdpApplicationTest {
         assertThat(lb.admin("POST /api/v1/deploys/vpn", "{}").body()).contains("datagrams cannot be held");
 
         lb.admin(put, "{'filters': [{'allow': '10.0.0.0/8'}]}").json();
-        await().atMost(InProcessBalancer.PATIENCE).untilAsserted(() -> {
+        await().untilAsserted(() -> {
             send();
             assertThat(lb.admin("GET /metrics", "").body())
                     .contains("scrimp_datagrams_dropped_total{listener=\"" + port + "/udp\",reason=\"refused\"}");
@@ -121,7 +121,7 @@ final class UdpApplicationTest {
     void aServerWithoutABackendIsServedWithoutACheck() throws Exception {
         String body = "{'port': " + application.getLocalPort() + ", 'protocol': 'udp', 'listen-port': " + port + "}";
 
-        await().atMost(InProcessBalancer.PATIENCE)
+        await()
                 .untilAsserted(() -> assertThat(
                                 lb.admin("PUT /api/v1/announcements/game", body).body())
                         .contains("served at udp://*:" + port));

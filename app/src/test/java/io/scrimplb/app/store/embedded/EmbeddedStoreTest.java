@@ -1,5 +1,7 @@
 package io.scrimplb.app.store.embedded;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatNoException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -173,6 +175,7 @@ final class EmbeddedStoreTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aStoppingLoadBalancerRefusesChangesAtOnce() throws Exception {
         EmbeddedStore store = start("lb-a");
         CountDownLatch refused = new CountDownLatch(1);

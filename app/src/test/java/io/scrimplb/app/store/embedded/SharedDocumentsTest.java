@@ -1,5 +1,7 @@
 package io.scrimplb.app.store.embedded;
 
+import org.junit.jupiter.api.Tag;
+import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.peers.SimulatedNetwork;
@@ -11,7 +13,6 @@ import io.scrimplb.app.store.Edits;
 import io.scrimplb.app.store.Revision;
 import io.scrimplb.app.store.SaveResult;
 import io.scrimplb.app.store.StoreException;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -64,7 +65,7 @@ final class SharedDocumentsTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aThousandDocumentsReachALoadBalancerThatJoinsInSeconds() {
         a.start();
         cluster.run(5_000);

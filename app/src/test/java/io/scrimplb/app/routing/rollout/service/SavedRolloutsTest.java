@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.rollout.service;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.ApplicationVersion;
@@ -120,7 +121,7 @@ class SavedRolloutsTest {
         try (SavedStates files = files()) {
             return new SavedRollouts(files, new ClusterMark("one", "0000", "0000"))
                     .write(rollouts)
-                    .orTimeout(30, TimeUnit.SECONDS)
+                    .orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
                     .join();
         }
     }
