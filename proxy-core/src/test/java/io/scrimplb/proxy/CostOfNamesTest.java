@@ -14,7 +14,7 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.testing.LiveHeap;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
@@ -22,10 +22,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Memory and time that an announcement can cost. Backends choose the names and paths, and how many. */
-@Slow
 final class CostOfNamesTest {
     private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
@@ -99,6 +99,7 @@ final class CostOfNamesTest {
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void hostsAndPathsOfAnApplicationAddUpAndDoNotMultiply() {
         // Not counted, because garbage of other tests is collected meanwhile.
         bytes(1, 1);
@@ -148,6 +149,7 @@ final class CostOfNamesTest {
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void weightsWithoutACommonDivisorTakeNoMoreMemory() {
         bytesOfWeights(1, 1);
         long equal = bytesOfWeights(1, 1);
@@ -177,6 +179,7 @@ final class CostOfNamesTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void namesWithEqualHashesDoNotSlowACompilation() {
         // "an" and "c0" have the same hash, and so do all names composed of them.
         IntFunction<String> colliding = number -> {

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -28,7 +30,7 @@ final class LocalHealthChecksTest {
     private final BlockingQueue<CheckChange> changes = new LinkedBlockingQueue<>();
 
     private static UpstreamSpec application(HttpEndpoint endpoint, int down) {
-        HealthCheckSpec check = new HealthCheckSpec("/", INTERVAL, Duration.ofSeconds(5), 1, down);
+        HealthCheckSpec check = new HealthCheckSpec("/", INTERVAL, PATIENCE, 1, down);
         return new UpstreamSpec(
                         "app",
                         BalancePolicy.ROUND_ROBIN,
@@ -37,7 +39,7 @@ final class LocalHealthChecksTest {
     }
 
     private CheckChange change() throws InterruptedException {
-        CheckChange change = changes.poll(10, TimeUnit.SECONDS);
+        CheckChange change = changes.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(change).as("change").isNotNull();
         return change;
     }

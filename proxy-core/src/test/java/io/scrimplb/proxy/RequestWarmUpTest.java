@@ -1,5 +1,6 @@
 package io.scrimplb.proxy;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.AcceptingSocket;
@@ -60,7 +61,7 @@ class RequestWarmUpTest {
             }
             last.add(request.toString());
         })) {
-            assertThat(send(proxy.address(), Duration.ofSeconds(50))).isEqualTo(RequestWarmUp.REQUESTS);
+            assertThat(send(proxy.address(), PATIENCE)).isEqualTo(RequestWarmUp.REQUESTS);
         }
         assertThat(last).isNotEmpty();
     }
@@ -74,7 +75,7 @@ class RequestWarmUpTest {
 
     private static int warmUp(ProxyOptions options) throws Exception {
         try (ProxyEngine proxy = ProxyEngine.create(options)) {
-            return proxy.warmUp(Duration.ofSeconds(50));
+            return proxy.warmUp(PATIENCE);
         }
     }
 }

@@ -12,20 +12,20 @@ import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.testing.LiveHeap;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Measures 10,000 applications with ten endpoints each. The limits are so generous that only an absurd result exceeds them on
  * any machine; see bench/README.md for measured figures. Prints each figure in one line, {@code FIGURE name: value}.
  */
-@Slow
 final class RoutingScaleTest {
     private static final TlsContextFactory NO_TLS = new TlsContextFactory(List.of(TlsLibrary.JDK));
 
@@ -40,6 +40,7 @@ final class RoutingScaleTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aSwapOfOneApplicationAmongTenThousandIsQuick() {
         ManyApplications applications = new ManyApplications(MANY);
         try (ProxyEngine server = ProxyEngine.create(ProxyOptions.defaults().withEventLoops(LOOPS))) {
@@ -71,6 +72,7 @@ final class RoutingScaleTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aLookUpAmongTenThousandApplicationsCostsAboutWhatItCostsAmongTen() {
         LookUps amongFew = new LookUps(FEW);
         LookUps amongMany = new LookUps(MANY);
@@ -116,6 +118,7 @@ final class RoutingScaleTest {
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void anApplicationOfTenEndpointsTakesAFewKilobytes() {
         // Not counted, because garbage of other tests is collected meanwhile.
         compiledBytes(1);

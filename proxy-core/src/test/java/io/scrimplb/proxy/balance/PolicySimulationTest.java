@@ -6,13 +6,14 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.SlowStart;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.HashKey;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -114,7 +115,7 @@ final class PolicySimulationTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void twoChoicesAreNeverWorseThanTurns() {
         for (String scenario : BalancingTable.scenarios().keySet()) {
             assertThat(choicesToTurns(scenario, Simulation.Result::meanMillis))

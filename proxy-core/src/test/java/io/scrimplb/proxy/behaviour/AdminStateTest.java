@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -36,7 +38,7 @@ class AdminStateTest {
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final HttpEndpoint a = proxy.with(HttpEndpoint.start(exchange -> {
         if (exchange.target().equals("/slow")) {
-            released.orTimeout(30, TimeUnit.SECONDS).join();
+            released.orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join();
         }
         exchange.send(200, "a");
     }));
@@ -87,7 +89,7 @@ class AdminStateTest {
     }
 
     private SpecBuilder spec(AdminState first, AdminState second) {
-        HealthCheckSpec check = new HealthCheckSpec("/", SHORT, Duration.ofSeconds(5), 1, 1);
+        HealthCheckSpec check = new HealthCheckSpec("/", SHORT, NEVER, 1, 1);
         UpstreamSpec upstream =
                 new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoint(a, first), endpoint(b, second)));
         boolean checked = first == AdminState.DISABLED && second == AdminState.DRAINING;

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
@@ -81,7 +82,7 @@ class ApplicationSettingsTest {
         RawClient session = proxy.with(RawClient.connect(proxy.address("raw")));
 
         assertThat(proxy.client().get("a.test", "/").complete()).isFalse();
-        assertThat(session.closedWithin(Duration.ofMinutes(1))).isTrue();
+        assertThat(session.closedWithin(PATIENCE)).isTrue();
     }
 
     @ParameterizedTest

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
@@ -8,13 +9,14 @@ import io.scrimplb.proxy.partners.ChunkedOutput;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.ReceivedBody;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -58,12 +60,12 @@ class BackPressureTest {
 
     @ParameterizedTest(name = "{0}, chunked {1}")
     @CsvSource({"NIO,false", "NIO,true", "EPOLL,false", "EPOLL,true", "IO_URING,false", "IO_URING,true"})
-    @Slow
+    @Tag(Part.SCENARIOS)
     void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) throws Exception {
         CountDownLatch read = new CountDownLatch(1);
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> {
             try {
-                assertThat(read.await(30, TimeUnit.SECONDS)).isTrue();
+                assertThat(read.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             } catch (InterruptedException e) {
                 throw new IOException(e);
             }
@@ -78,7 +80,7 @@ class BackPressureTest {
         assertThat(Plateau.of(written)).isLessThan(Plateau.UPLOAD_HELD_AT_MOST);
         read.countDown();
         // The response cannot begin before the upload has ended.
-        String digest = sent.get(30, TimeUnit.SECONDS);
+        String digest = sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(client.response().text()).isEqualTo(digest);
     }
 
@@ -100,13 +102,13 @@ class BackPressureTest {
     }
 
     @EveryTransport
-    @Slow
+    @Tag(Part.SCENARIOS)
     void pipelinedRequestsBehindASlowOneAreNotReadWithoutBound(Transport transport) throws Exception {
         CountDownLatch answer = new CountDownLatch(1);
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             if (exchange.target().equals("/slow")) {
                 try {
-                    assertThat(answer.await(30, TimeUnit.SECONDS)).isTrue();
+                    assertThat(answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
                 } catch (InterruptedException e) {
                     throw new IOException(e);
                 }

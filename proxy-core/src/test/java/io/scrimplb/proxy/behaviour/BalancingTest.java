@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -187,7 +188,7 @@ class BalancingTest {
 
     private static void awaitRelease(CountDownLatch release) throws IOException {
         try {
-            if (!release.await(30, TimeUnit.SECONDS)) {
+            if (!release.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
                 throw new IOException("the test never released the endpoint");
             }
         } catch (InterruptedException e) {

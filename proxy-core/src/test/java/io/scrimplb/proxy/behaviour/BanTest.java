@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -21,7 +22,6 @@ import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -34,7 +34,6 @@ class BanTest {
     private static final String BANNED = "192.0.2.7";
     private static final String FOR_BANNED = "X-Forwarded-For: " + BANNED;
     private static final String FOR_OTHER = "X-Forwarded-For: 192.0.2.8";
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -118,7 +117,7 @@ class BanTest {
         H2Client front = proxy.with(H2Client.connect(proxy.web()));
         int stream = front.get("a.test", "/", "x-forwarded-for: " + BANNED);
         RawClient old = proxy.client().head("GET / HTTP/1.1", "Host: a.test", FOR_BANNED);
-        await().atMost(PATIENCE).until(() -> stalling.requests() >= 2);
+        await().until(() -> stalling.requests() >= 2);
 
         ban(BANNED);
 

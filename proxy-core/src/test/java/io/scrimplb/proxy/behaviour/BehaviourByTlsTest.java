@@ -1,18 +1,19 @@
 package io.scrimplb.proxy.behaviour;
 
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** Runs the HTTP tests again with clients that use TLS. */
 final class BehaviourByTlsTest {
     @Nested
     @ByTls
-    @Slow
+    @Tag(Part.SCENARIOS)
     final class KeepAlive extends KeepAliveTest {}
 
     @Nested
     @ByTls
-    @Slow
+    @Tag(Part.TIMING)
     final class Retry extends RetryTest {}
 
     @Nested

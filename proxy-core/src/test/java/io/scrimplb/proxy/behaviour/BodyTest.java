@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
@@ -223,7 +224,7 @@ class BodyTest {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             exchange.raw("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nfirst\r\n");
             try {
-                assertThat(seen.await(10, java.util.concurrent.TimeUnit.SECONDS))
+                assertThat(seen.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS))
                         .isTrue();
             } catch (InterruptedException e) {
                 throw new IOException(e);

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.WireReader;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -23,13 +24,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** An application with a single worker answers nothing while it works at a request. That is no fault. */
-final class BusyEndpointTest {
+class BusyEndpointTest {
     private static final String DONE = "HTTP/1.1 204 No Content\r\n\r\n";
     private static final String POST = "POST / HTTP/1.1\r\nHost: a.test\r\nContent-Length: 0\r\n\r\n";
 
@@ -64,6 +66,7 @@ final class BusyEndpointTest {
 
     @ParameterizedTest
     @EnumSource(names = {"HTTP", "H2C"})
+    @Tag(Part.TIMING)
     void aSlowRequestRunsOnceWhileNewOnesGoElsewhere(EndpointKind kind) throws IOException {
         proxy.start(kind.spec(Stream.generate(() -> singleWorker(kind == EndpointKind.H2C))
                 .limit(4)

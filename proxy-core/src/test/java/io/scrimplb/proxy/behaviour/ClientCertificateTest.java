@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -20,7 +21,6 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.cert.X509Certificate;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -188,7 +188,7 @@ final class ClientCertificateTest {
             proxy.swap(site(ONLY_STAFF));
 
             assertThat(first.get(CLOSED, "/").status()).isEqualTo(421);
-            assertThat(first.closedWithin(Duration.ofMinutes(1))).isTrue();
+            assertThat(first.closedWithin(PATIENCE)).isTrue();
             request(second, CLOSED);
             second.next(H2Frame.GOAWAY, 0);
         }

@@ -20,7 +20,6 @@ import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
@@ -227,7 +226,7 @@ class CompressionTest {
                         client.head("GET / HTTP/1.1", "Host: a.test", accept).responseHead();
                 assertThat(decoder(head, client.body("GET", head)).read()).isEqualTo('a');
             }
-            await().atMost(Duration.ofSeconds(50))
+            await()
                     .until(() -> budget.used(MemoryBudget.Area.HEAP) > Footprint.GZIP + Footprint.ZSTD);
             first.reset();
             second.reset();
@@ -235,6 +234,6 @@ class CompressionTest {
             left.complete(true);
         }
 
-        await().atMost(Duration.ofSeconds(50)).until(() -> budget.used(MemoryBudget.Area.HEAP) < Footprint.GZIP);
+        await().until(() -> budget.used(MemoryBudget.Area.HEAP) < Footprint.GZIP);
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
@@ -49,7 +50,7 @@ class ConcurrencyTest {
         }
 
         for (int i = 0; i < REQUESTS; i++) {
-            HttpResponse<String> answer = answers.get(i).get(30, TimeUnit.SECONDS);
+            HttpResponse<String> answer = answers.get(i).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             assertThat(answer.statusCode()).isEqualTo(200);
             assertThat(answer.body())
                     .isEqualTo("/" + i + " " + BodyBytes.digest(BodyBytes.of(i, i * 20_000 / REQUESTS)));

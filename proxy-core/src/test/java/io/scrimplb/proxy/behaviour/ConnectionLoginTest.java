@@ -16,7 +16,6 @@ import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointTlsSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
@@ -25,8 +24,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** NTLM and Negotiate log a connection in (RFC 4559). The connection then serves only the client that logged in. */
-final class ConnectionLoginTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
+class ConnectionLoginTest {
     private static final int STRANGERS = 15;
     private static final String ANN = "Authorization: Negotiate ann";
 
@@ -90,7 +88,7 @@ final class ConnectionLoginTest {
             assertThat(endpoint.open()).isEqualTo(1);
         }
 
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
     }
 
     @Test
@@ -124,7 +122,7 @@ final class ConnectionLoginTest {
             assertThat(ann.get("a" + i + ".test", "/").text()).isEqualTo("ann");
         }
         // The fifth login ended the first one.
-        await().atMost(SOON).until(() -> first.open() == 0);
+        await().until(() -> first.open() == 0);
         assertThat(ann.get("a0.test", "/").text()).isEqualTo("nobody");
     }
 
@@ -137,7 +135,7 @@ final class ConnectionLoginTest {
 
         proxy.swap(SpecBuilder.webTo(endpoint().address()).revision(2));
 
-        await().atMost(SOON).until(() -> leaving.open() == 0);
+        await().until(() -> leaving.open() == 0);
         assertThat(ann.get("a.test", "/").text()).isEqualTo("nobody");
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.BodyBytes;
@@ -49,7 +51,7 @@ class CurlTest {
     }
 
     private String curl(String target, String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of("curl", "--silent", "--show-error", "--max-time", "20"));
+        List<String> command = new ArrayList<>(List.of("curl", "--silent", "--show-error", "--max-time", Long.toString(PATIENCE.toSeconds())));
         command.addAll(List.of(arguments));
         command.add("http://127.0.0.1:" + proxy.web().getPort() + target);
         Path output = directory.resolve("output");
@@ -58,7 +60,7 @@ class CurlTest {
                 .redirectInput(body.toFile())
                 .redirectOutput(output.toFile())
                 .start();
-        assertThat(process.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         String text = Files.readString(output, StandardCharsets.UTF_8);
         assertThat(process.exitValue()).as(text).isZero();
         return text;

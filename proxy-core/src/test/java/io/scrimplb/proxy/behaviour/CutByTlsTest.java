@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -33,7 +34,7 @@ final class CutByTlsTest {
             new WireReader(socket.getInputStream()).head();
             socket.getOutputStream().write(answer.getBytes(StandardCharsets.US_ASCII));
             try {
-                seen.await(30, TimeUnit.SECONDS);
+                seen.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 throw new IOException(e);
             }

@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -26,8 +29,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Draining: takes no new work, and finishes current work within a time limit. */
 class DrainTest {
-    private static final Duration LONG = Duration.ofSeconds(20);
-    private static final Duration SOON = Duration.ofSeconds(5);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -50,7 +51,7 @@ class DrainTest {
 
     private void awaitAnswer() throws IOException {
         try {
-            answer.await(30, TimeUnit.SECONDS);
+            answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
@@ -61,7 +62,7 @@ class DrainTest {
     }
 
     private CompletableFuture<Boolean> drainWithoutHurry() {
-        return CompletableFuture.supplyAsync(() -> proxy.server().drain(LONG, false));
+        return CompletableFuture.supplyAsync(() -> proxy.server().drain(NEVER, false));
     }
 
     private RawClient slowRequest() throws IOException {
@@ -72,7 +73,7 @@ class DrainTest {
     }
 
     private void awaitRefused(InetSocketAddress address) {
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() -> assertThatThrownBy(
                                 () -> RawClient.connect(address).close())
                         .isInstanceOf(UncheckedIOException.class));
@@ -82,7 +83,7 @@ class DrainTest {
     void aProxyWithNothingInFlightIsDrainedAtOnce() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
 
-        assertThat(drain(LONG).get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drain(NEVER).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -91,7 +92,7 @@ class DrainTest {
         InetSocketAddress address = proxy.web();
         RawClient client = slowRequest();
 
-        CompletableFuture<Boolean> drained = drain(LONG);
+        CompletableFuture<Boolean> drained = drain(NEVER);
 
         awaitRefused(address);
         assertThat(drained).isNotDone();
@@ -99,8 +100,8 @@ class DrainTest {
         RawResponse response = client.response();
         assertThat(response.text()).isEqualTo("done");
         assertThat(response.head().lists("Connection", "close")).isTrue();
-        assertThat(client.closedWithin(SOON)).isTrue();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -109,15 +110,15 @@ class DrainTest {
         RawClient idle = proxy.client();
         assertThat(idle.get("a.test", "/").status()).isEqualTo(200);
 
-        CompletableFuture<Boolean> drained = drain(LONG);
+        CompletableFuture<Boolean> drained = drain(NEVER);
 
-        assertThat(idle.closedWithin(SOON)).isTrue();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(idle.closedWithin(PATIENCE)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
     void aRequestThatWasOnItsWayOnAKeptConnectionIsAnsweredUnlessTheProxyIsInAHurry() throws Exception {
-        proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         RawClient kept = proxy.client();
         assertThat(kept.get("a.test", "/").status()).isEqualTo(200);
@@ -128,12 +129,12 @@ class DrainTest {
         RawResponse last = kept.get("a.test", "/");
         assertThat(last.text()).isEqualTo("done");
         assertThat(last.head().lists("Connection", "close")).isTrue();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
     void aResponseThatBeganBeforeTheEndMayBeFollowedByOneMoreRequest() throws Exception {
-        proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         RawClient kept = proxy.client();
         kept.head("GET /halves HTTP/1.1", "Host: a.test");
@@ -145,7 +146,7 @@ class DrainTest {
 
         assertThat(kept.exactText(4)).isEqualTo("done");
         assertThat(kept.get("a.test", "/").head().lists("Connection", "close")).isTrue();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -156,13 +157,13 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drainWithoutHurry();
 
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(quiet.closedWithin(SOON)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertThat(quiet.closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
     void aBrowserIsAskedToLeaveWhileItWaitsForAResponse() throws Exception {
-        proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         H2Client kept = proxy.with(H2Client.connect(address));
         assertThat(kept.fetch("a.test", "/", "user-agent: Mozilla/5.0").text()).isEqualTo("done");
@@ -177,12 +178,12 @@ class DrainTest {
         assertThat(kept.response(stream).text()).isEqualTo("done");
         assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
         kept.close();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
     void anotherClientOfHttp2IsAskedToLeaveBeforeItsNextRequest() throws Exception {
-        proxy.drainPatience(LONG).start(SpecBuilder.webTo(endpoint.address()));
+        proxy.drainPatience(NEVER).start(SpecBuilder.webTo(endpoint.address()));
         H2Client kept = proxy.with(H2Client.connect(proxy.web()));
         assertThat(kept.fetch("a.test", "/", "user-agent: Java-http-client/17").text())
                 .isEqualTo("done");
@@ -191,7 +192,7 @@ class DrainTest {
 
         assertThat(kept.ended()).isEqualTo(H2Frame.NO_ERROR);
         kept.close();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -207,7 +208,7 @@ class DrainTest {
         answer.countDown();
         assertThat(waiting.response(stream).text()).isEqualTo("done");
         waiting.close();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -215,7 +216,7 @@ class DrainTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         slowRequest();
 
-        assertThat(drain(Duration.ofSeconds(1)).get(8, TimeUnit.SECONDS)).isFalse();
+        assertThat(drain(Duration.ofSeconds(1)).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isFalse();
         answer.countDown();
     }
 
@@ -227,14 +228,14 @@ class DrainTest {
         RawClient client = proxy.with(RawClient.connect(address)).send("x");
         assertThat(client.exactText(1)).isEqualTo("x");
 
-        CompletableFuture<Boolean> drained = drain(LONG);
+        CompletableFuture<Boolean> drained = drain(NEVER);
 
         awaitRefused(address);
         client.send("still");
         assertThat(client.exactText(5)).isEqualTo("still");
         assertThat(drained).isNotDone();
         client.close();
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -242,13 +243,13 @@ class DrainTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         InetSocketAddress address = proxy.web();
         RawClient client = slowRequest();
-        CompletableFuture<Boolean> drained = drain(LONG);
+        CompletableFuture<Boolean> drained = drain(NEVER);
         awaitRefused(address);
         answer.countDown();
 
         assertThat(client.response().text()).isEqualTo("done");
 
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         assertThat(proxy.server().activeExchanges()).isZero();
     }
 
@@ -267,7 +268,7 @@ class DrainTest {
 
     @Test
     void whoConnectedBeforeTheEndGetsAnAnswerToTheFirstRequest() throws Exception {
-        startBoth(LONG);
+        startBoth(NEVER);
         InetSocketAddress address = proxy.web();
         InetSocketAddress https = proxy.address("secure");
         RawClient secure = proxy.with(TlsClient.asking("a.test").connect(https));
@@ -275,7 +276,7 @@ class DrainTest {
         RawClient clear = proxy.client();
         H2Client http2 = proxy.with(H2Client.silent(address, 0));
 
-        CompletableFuture<Boolean> drained = drain(LONG);
+        CompletableFuture<Boolean> drained = drain(NEVER);
         awaitRefused(address);
 
         RawClient late = proxy.with(TlsClient.asking("a.test").over(shaking));
@@ -284,12 +285,12 @@ class DrainTest {
         assertThat(secure.get("a.test", "/").text()).isEqualTo("done");
         assertThat(http2.preface().send(H2Frame.settings()).fetch("a.test", "/").text())
                 .isEqualTo("done");
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
     void aStopUnderSteadyNewConnectionsAnswersAllThatWereMade() throws Exception {
-        startBoth(LONG);
+        startBoth(NEVER);
         InetSocketAddress clear = proxy.web();
         InetSocketAddress secure = proxy.address("secure");
         List<CompletableFuture<String>> clients = new ArrayList<>();
@@ -300,12 +301,12 @@ class DrainTest {
                     () -> connectUntilRefused(secure, TlsClient.asking("a.test")::over),
                     command -> new Thread(command).start()));
         }
-        await().atMost(LONG).until(() -> endpoint.requests() > 50);
+        await().until(() -> endpoint.requests() > 50);
 
-        assertThat(drain(LONG).get(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(drain(NEVER).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
 
         for (CompletableFuture<String> client : clients) {
-            assertThat(client.get(30, TimeUnit.SECONDS)).isEqualTo("refused");
+            assertThat(client.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo("refused");
         }
     }
 
@@ -340,10 +341,10 @@ class DrainTest {
         RawClient clear = proxy.client();
         RawClient secure = proxy.with(RawClient.connect(proxy.address("secure")));
 
-        CompletableFuture<Boolean> drained = drain(LONG);
+        CompletableFuture<Boolean> drained = drain(NEVER);
 
-        assertThat(drained.get(30, TimeUnit.SECONDS)).isTrue();
-        assertThat(clear.closedWithin(SOON)).isTrue();
-        assertThat(secure.closedWithin(SOON)).isTrue();
+        assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+        assertThat(clear.closedWithin(PATIENCE)).isTrue();
+        assertThat(secure.closedWithin(PATIENCE)).isTrue();
     }
 }

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.partners.H2Client;
@@ -29,7 +31,7 @@ final class FewPorts {
         try (HttpEndpoint endpoint = HttpEndpoint.start(exchange -> {
                     together.countDown();
                     try {
-                        together.await(20, TimeUnit.SECONDS);
+                        together.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
                     } catch (InterruptedException e) {
                         throw new IOException(e);
                     }

@@ -2,15 +2,16 @@ package io.scrimplb.proxy.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** More concurrent requests than local ports for an endpoint. Runs in its own network namespace, so only as root on Linux. */
-@Slow
+@Tag(Part.NETWORK)
 final class FewPortsTest {
     private static String inNamespace(String script) throws IOException {
         Process process = new ProcessBuilder("unshare", "--net", "sh", "-ec", script)

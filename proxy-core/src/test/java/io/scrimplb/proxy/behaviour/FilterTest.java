@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -51,7 +52,7 @@ class FilterTest {
     };
 
     private SuspendedRequest next() throws InterruptedException {
-        SuspendedRequest next = waiting.poll(10, TimeUnit.SECONDS);
+        SuspendedRequest next = waiting.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(next).as("a request that waits").isNotNull();
         return next;
     }
@@ -142,7 +143,7 @@ class FilterTest {
 
         client.close();
 
-        assertThat(abandoned.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(abandoned.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         held.resume(request -> null);
         proxy.awaitNothingInFlight();
         assertThat(endpoint.requests()).isZero();

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,18 +13,20 @@ import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** An endpoint gets requests only after it has passed a health check. No regular check comes during these tests. */
-final class FirstCheckTest {
+class FirstCheckTest {
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
 
@@ -37,7 +40,7 @@ final class FirstCheckTest {
     }
 
     private static SpecBuilder checking(String path, EndpointSpec... endpoints) {
-        HealthCheckSpec check = new HealthCheckSpec(path, Duration.ofHours(1), Duration.ofSeconds(10), 1, 3);
+        HealthCheckSpec check = new HealthCheckSpec(path, Duration.ofHours(1), NEVER, 1, 3);
         return SpecBuilder.web()
                 .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoints))
                         .with(new HealthSpec(Optional.of(check), 50, Duration.ZERO)))
@@ -112,7 +115,7 @@ final class FirstCheckTest {
     @Test
     void withACheckOfItsOwn() throws IOException {
         status.set(503);
-        HealthCheckSpec own = new HealthCheckSpec("/up", Duration.ofHours(1), Duration.ofSeconds(10), 1, 3);
+        HealthCheckSpec own = new HealthCheckSpec("/up", Duration.ofHours(1), NEVER, 1, 3);
         EndpointSpec checked = new EndpointSpec(
                 "starter",
                 starter.address(),
@@ -145,6 +148,7 @@ final class FirstCheckTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void lateChecksSteerNewClientsButEndNoSession() throws IOException {
         HttpEndpoint busy = proxy.with(HttpEndpoint.start(exchange -> {
             if (exchange.target().equals("/healthz") && status.get() == 0) {

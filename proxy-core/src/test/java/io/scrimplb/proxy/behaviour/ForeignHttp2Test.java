@@ -1,9 +1,12 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.ForeignServer;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
@@ -13,11 +16,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Other HTTP/2 clients and servers work with the proxy. Each test needs its program on the machine. */
+@Tag(Part.PROGRAMS)
 class ForeignHttp2Test {
     private static final int FILE_BYTES = 3_000_000;
 
@@ -67,7 +72,7 @@ class ForeignHttp2Test {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
-        boolean ended = process.waitFor(60, TimeUnit.SECONDS);
+        boolean ended = process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         process.destroyForcibly();
         String text = Files.readString(output, StandardCharsets.ISO_8859_1);
         assertThat(ended).as(text).isTrue();
@@ -79,7 +84,7 @@ class ForeignHttp2Test {
     void curlGetsAndPutsByEitherVersion() throws Exception {
         Prerequisite.program("curl");
         for (String version : new String[] {"--http1.1", "--http2-prior-knowledge"}) {
-            String[] curl = {"curl", "--silent", "--show-error", "--fail", "--max-time", "30", version};
+            String[] curl = {"curl", "--silent", "--show-error", "--fail", "--max-time", Long.toString(PATIENCE.toSeconds()), version};
 
             assertThat(run(with(curl, url("/says"), "--header", "Host: a.test")))
                     .isEqualTo("HTTP/2.0 GET a.test");

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.ForeignServer;
@@ -7,6 +9,7 @@ import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.spec.ProxyProtocol;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
@@ -14,11 +17,13 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The PROXY protocol with other programs: HAProxy on both sides, nginx as endpoint, curl as client. */
+@Tag(Part.PROGRAMS)
 class ForeignProxyHeaderTest {
     private static final String TOLD = "PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n";
     private static final String TOLD6 = "PROXY TCP6 2001:db8::7 2001:db8::1 56324 8443\r\n";
@@ -145,13 +150,13 @@ class ForeignProxyHeaderTest {
                         "--silent",
                         "--haproxy-protocol",
                         "--max-time",
-                        "20",
+                        Long.toString(PATIENCE.toSeconds()),
                         "http://127.0.0.1:" + proxy.web().getPort() + "/")
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("curl").toFile())
                 .start();
 
-        assertThat(curl.waitFor(30, TimeUnit.SECONDS)).isTrue();
+        assertThat(curl.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         assertThat(directory.resolve("curl")).hasContent("ok");
         assertThat(endpoint.next().head().all("X-Forwarded-For")).containsExactly("127.0.0.1");
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.CallOptions;
@@ -91,12 +92,12 @@ final class GrpcByTlsTest {
         CountDownLatch left = new CountDownLatch(CALLS);
         // After this, the client knows how many streams it may open.
         assertThat(ClientCalls.blockingUnaryCall(
-                        channel, ECHO, CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS), "first"))
+                        channel, ECHO, CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS), "first"))
                 .isEqualTo("first");
 
         for (int i = 0; i < CALLS; i++) {
             ClientCalls.asyncUnaryCall(
-                    channel.newCall(ECHO, CallOptions.DEFAULT.withDeadlineAfter(30, TimeUnit.SECONDS)),
+                    channel.newCall(ECHO, CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)),
                     "hello " + i,
                     new StreamObserver<>() {
                         @Override
@@ -117,7 +118,7 @@ final class GrpcByTlsTest {
                     });
         }
 
-        assertThat(left.await(40, TimeUnit.SECONDS)).isTrue();
+        assertThat(left.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         assertThat(answers).hasSize(CALLS).allMatch(answer -> answer.startsWith("hello "));
         assertThat(connections).hasSizeBetween(1, 2);
     }

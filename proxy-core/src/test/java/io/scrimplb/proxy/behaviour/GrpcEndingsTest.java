@@ -8,11 +8,13 @@ import io.scrimplb.proxy.partners.H2Endpoint;
 import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.StatusClass;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -216,6 +218,7 @@ class GrpcEndingsTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aSilentConnectionKeepsItsCallsButGetsNoNewOnesAndNoPing() throws Exception {
         start(exchange -> {
             if (exchange.number() == 1) {
@@ -225,6 +228,8 @@ class GrpcEndingsTest {
                 exchange.send(200, "late");
             }
         });
+        // A connection counts as silent after the connect timeout.
+        proxy.swap(SpecBuilder.webToHttp2(endpoint.address()).connect(Duration.ofSeconds(5)));
         client.fetch("a.test", "/");
         int quiet = client.get("a.test", "/quiet");
 

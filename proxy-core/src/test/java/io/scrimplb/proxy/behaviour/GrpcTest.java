@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -26,6 +27,7 @@ import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -34,13 +36,13 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.Iterator;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -227,7 +229,7 @@ class GrpcTest {
 
     private static String call(ManagedChannel channel, String text) {
         return ClientCalls.blockingUnaryCall(
-                channel, UNARY, CallOptions.DEFAULT.withDeadlineAfter(20, TimeUnit.SECONDS), text);
+                channel, UNARY, CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS), text);
     }
 
     /** Records a call: its messages, then {@code end} or its status. */
@@ -250,7 +252,7 @@ class GrpcTest {
         }
 
         String next() throws InterruptedException {
-            return String.valueOf(told.poll(20, TimeUnit.SECONDS));
+            return String.valueOf(told.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         }
     }
 
@@ -344,6 +346,7 @@ class GrpcTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aDeadlineEndsTheCallAtTheServerToo() throws Exception {
         ManagedChannel channel = start();
         // The first call takes long, and this one has to reach the server in time.
@@ -355,7 +358,7 @@ class GrpcTest {
                         () -> ClientCalls.blockingUnaryCall(channel, NEVER, CallOptions.DEFAULT.withDeadline(soon), ""))
                 .hasMessageMatching("(?s)DEADLINE_EXCEEDED.*|CANCELLED.*");
         assertThat(soon.isExpired()).as("not before the deadline").isTrue();
-        assertThat(cancelled.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(cancelled.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -370,7 +373,7 @@ class GrpcTest {
         call.cancel("enough", null);
 
         assertThat(answers.next()).isEqualTo("CANCELLED");
-        assertThat(cancelled.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(cancelled.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -412,7 +415,7 @@ class GrpcTest {
             talks[i].onCompleted();
             assertThat(answers[i].next()).isEqualTo("end");
         }
-        await().atMost(Duration.ofSeconds(20)).until(leaving::isTerminated);
+        await().until(leaving::isTerminated);
     }
 
     @SuppressWarnings("unchecked")

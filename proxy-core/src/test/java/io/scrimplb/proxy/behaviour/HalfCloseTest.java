@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,7 +16,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A client may end its output after a request and still read the response (RFC 9112 section 9.6), as {@code nc -N} does. */
 class HalfCloseTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
     private static final String GET = "GET / HTTP/1.1\r\nHost: a.test\r\n\r\n";
 
     @RegisterExtension
@@ -26,7 +26,7 @@ class HalfCloseTest {
     private HttpEndpoint waiting() {
         return proxy.with(HttpEndpoint.start(exchange -> {
             try {
-                answer.await(20, TimeUnit.SECONDS);
+                answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 throw new IOException(e);
             }
@@ -39,7 +39,7 @@ class HalfCloseTest {
         HttpEndpoint endpoint = waiting();
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
         RawClient client = proxy.client().send(GET);
-        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.requests() == 1);
 
         client.halfClose();
         answer.countDown();
@@ -73,9 +73,10 @@ class HalfCloseTest {
     @Test
     void aClientThatEndedItsOutputCountsAsGoneWhenNothingMovesForItsIdleTime() throws Exception {
         HttpEndpoint endpoint = waiting();
-        proxy.start(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofSeconds(1)));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient client = proxy.client().send(GET);
-        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.requests() == 1);
+        proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofSeconds(1)));
 
         client.halfClose();
 

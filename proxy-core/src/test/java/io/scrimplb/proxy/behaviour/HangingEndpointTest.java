@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +14,7 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -23,6 +25,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -46,7 +49,7 @@ final class HangingEndpointTest {
             }
             if (waits.test(exchange.target())) {
                 try {
-                    release.await(100, TimeUnit.SECONDS);
+                    release.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
                 } catch (InterruptedException e) {
                     throw new IOException(e);
                 }
@@ -66,6 +69,7 @@ final class HangingEndpointTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void oneOfThreeThatHangsGetsFewRequestsWhichAreRepeatedOnDemandAndComesBackByItself() {
         List<EndpointSpec> endpoints = Stream.of(hanging(target -> hangs), good(), good())
                 .map(one -> SpecBuilder.endpoint(one.address(), 100, false))
@@ -86,12 +90,12 @@ final class HangingEndpointTest {
         Duration limit = delay.added(Duration.ofSeconds(4));
         assertThat(times).allSatisfy(time -> assertThat(time).isLessThan(limit));
         assertThat(got).hasValueBetween(1, 3);
-        await().until(() -> !proxy.server().failing().isEmpty());
+        await().atMost(Duration.ofSeconds(10)).until(() -> !proxy.server().failing().isEmpty());
         assertThat(proxy.server().failing()).extracting(FailingEndpoint::reason).containsExactly(EjectionReason.SILENT);
 
         hangs = false;
         release.countDown();
-        await().until(() -> proxy.server().failing().isEmpty());
+        await().atMost(Duration.ofSeconds(10)).until(() -> proxy.server().failing().isEmpty());
         got.set(0);
         send(6);
         assertThat(got).hasValue(2);

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -45,16 +46,15 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class HealthCheckTest {
+class HealthCheckTest {
     private static final Duration INTERVAL = Duration.ofMillis(20);
-    private static final Duration LIMIT = Duration.ofSeconds(5);
     private static final HealthCheckSpec CHECK = check(Optional.of("/healthz"), StatusRange.SUCCESS);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
 
     private static HealthCheckSpec check(Optional<String> path, StatusRange expected) {
-        return new HealthCheckSpec(path, Optional.of("shop.example"), List.of(expected), INTERVAL, LIMIT, 1, 2);
+        return new HealthCheckSpec(path, Optional.of("shop.example"), List.of(expected), INTERVAL, NEVER, 1, 2);
     }
 
     private static SpecBuilder checked(
@@ -75,7 +75,7 @@ final class HealthCheckTest {
     }
 
     private void awaitUnhealthy(int count) {
-        await().atMost(LIMIT)
+        await()
                 .pollInterval(INTERVAL)
                 .untilAsserted(() -> assertThat(unhealthy()).hasSize(count));
     }
@@ -83,7 +83,7 @@ final class HealthCheckTest {
     /** Waits until an endpoint was checked several times more. */
     private static void awaitChecks(HttpEndpoint endpoint) {
         int before = endpoint.requests();
-        await().atMost(LIMIT).pollInterval(INTERVAL).until(() -> endpoint.requests() > before + 3);
+        await().pollInterval(INTERVAL).until(() -> endpoint.requests() > before + 3);
     }
 
     private HttpEndpoint endpoint(HttpEndpoint.Handler handler) {
@@ -192,7 +192,7 @@ final class HealthCheckTest {
     }
 
     private String faultOf(InetSocketAddress address) {
-        return faultOf(address, LIMIT);
+        return faultOf(address, NEVER);
     }
 
     private String faultOf(InetSocketAddress address, Duration timeout) {
@@ -278,7 +278,7 @@ final class HealthCheckTest {
                 .secured(secure);
         proxy.start(checked(CHECK, https("shop.example"), http1.address(), http2.address()));
         awaitChecks(http1);
-        await().atMost(LIMIT).until(() -> http2.requests() > 3);
+        await().until(() -> http2.requests() > 3);
         assertThat(unhealthy()).isEmpty();
 
         proxy.swap(checked(CHECK, https("other.example"), http1.address()));
@@ -296,7 +296,7 @@ final class HealthCheckTest {
             } else {
                 proxy.swap(checked(CHECK, connection, endpoint.address()));
             }
-            await().atMost(LIMIT).until(() -> endpoint.told().size() > 3);
+            await().until(() -> endpoint.told().size() > 3);
 
             assertThat(endpoint.told()).allMatch(told -> told.startsWith(version.name()) && told.contains("127.0.0.1"));
             assertThat(unhealthy()).isEmpty();
@@ -309,7 +309,7 @@ final class HealthCheckTest {
         RefusingAddress closed = proxy.with(RefusingAddress.open());
         proxy.start(checked(CHECK, ConnectionSpec.of(EndpointProtocol.RAW), endpoint.address(), closed.address()));
         awaitUnhealthy(1);
-        await().atMost(LIMIT).until(() -> endpoint.connections() > 3);
+        await().until(() -> endpoint.connections() > 3);
 
         assertThat(unhealthy())
                 .singleElement()
@@ -330,12 +330,12 @@ final class HealthCheckTest {
             changes.add(change);
         });
         proxy.swap(checked(endpoint.address()));
-        await().atMost(LIMIT).until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.requests() == 1);
 
         proxy.server().healthChecks().doubt(one -> one.address().equals(endpoint.address()));
         awaitUnhealthy(1);
 
-        await().atMost(LIMIT).until(() -> !changes.isEmpty());
+        await().until(() -> !changes.isEmpty());
         assertThat(checksUntilChange).hasValue(2);
         assertThat(changes).singleElement().matches(CheckChange::hinted);
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +14,7 @@ import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -21,6 +23,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,7 +31,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** All memory that a stalled peer makes the proxy hold counts for the limit, however few bytes it has spent on that. */
 class HeldMemoryTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
     private static final int PIECE_BYTES = 16_000;
 
     /** The header of a TLS record with 16,384 bytes of data. */
@@ -38,13 +40,13 @@ class HeldMemoryTest {
     final ProxyFixture proxy = new ProxyFixture();
 
     private void awaitHeld(long atLeast) {
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() ->
                         assertThat(proxy.server().memory().used(Area.BUFFERS)).isGreaterThanOrEqualTo(atLeast));
     }
 
     private void awaitNothingHeld() {
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() ->
                         assertThat(proxy.server().memory().used(Area.BUFFERS)).isZero());
     }
@@ -75,7 +77,7 @@ class HeldMemoryTest {
         proxy.start(SpecBuilder.webToHttp2(endpoint.address()));
         H2Client client = proxy.with(H2Client.connect(proxy.web()));
         int stream = client.begin("POST", "a.test", "/");
-        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.requests() == 1);
 
         client.send(H2Frame.data(stream, false, new byte[PIECE_BYTES]));
 
@@ -128,8 +130,9 @@ class HeldMemoryTest {
 
     /** Otherwise the connection would count as stalled, and a reset could destroy the response. */
     @Test
+    @Tag(Part.TIMING)
     void aRefusedUploadHoldsNothingWhileItsRestIsDiscarded() throws IOException {
-        CompletableFuture<Void> refuse = new CompletableFuture<Void>().orTimeout(30, TimeUnit.SECONDS);
+        CompletableFuture<Void> refuse = new CompletableFuture<Void>().orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         Socket socket = securePort(HttpEndpoint.start(exchange -> {
             refuse.join();
             exchange.raw("HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
@@ -160,7 +163,7 @@ class HeldMemoryTest {
 
         client.send("\r\n\r\nG");
 
-        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.requests() == 1);
         awaitHeld(PIECE_BYTES * 5L / 4);
     }
 
@@ -169,14 +172,14 @@ class HeldMemoryTest {
     void anHpackTableCountsWithWhatIsInIt() throws IOException {
         proxy.start(SpecBuilder.webTo(proxy.with(HttpEndpoint.named("app")).address()));
         H2Client client = proxy.with(H2Client.connect(proxy.web()));
-        await().atMost(SOON)
+        await()
                 .untilAsserted(() ->
                         assertThat(proxy.server().memory().used(Area.HEAP)).isBetween(5_000L, 10_000L));
 
         byte[] tinyEntries = "@\1a\1b".repeat(120).getBytes(StandardCharsets.US_ASCII);
         client.send(H2Frame.headers(client.newStream(), true, tinyEntries));
 
-        await().atMost(SOON).until(() -> proxy.server().memory().used(Area.HEAP) > 20_000);
+        await().until(() -> proxy.server().memory().used(Area.HEAP) > 20_000);
     }
 
     @Test
@@ -186,7 +189,7 @@ class HeldMemoryTest {
         H2Client large = proxy.with(H2Client.connect(proxy.web()));
         int stream = large.get("a.test", "/", "long: " + "x".repeat(15_000));
         proxy.client().head("GET / HTTP/1.1", "Host: a.test");
-        await().atMost(SOON).until(() -> endpoint.requests() == 2);
+        await().until(() -> endpoint.requests() == 2);
 
         MemoryBudget budget = proxy.server().memory();
         budget.reserveHeap(budget.limit(Area.HEAP) - 30_000);
@@ -194,6 +197,6 @@ class HeldMemoryTest {
         H2Client.Response response = large.response(stream);
         assertThat(response.status()).isEqualTo(503);
         assertThat(response.value("x-scrimp-error")).isEqualTo("memory-limit");
-        await().atMost(SOON).until(() -> proxy.server().activeExchanges() == 1);
+        await().until(() -> proxy.server().activeExchanges() == 1);
     }
 }

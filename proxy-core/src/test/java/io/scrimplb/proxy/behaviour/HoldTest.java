@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -46,7 +48,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A member holds the requests of its endpoints. */
 class HoldTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     /** Without a hold, nothing would wait. */
     private static final QueueSpec NO_WAITING = SpecBuilder.NO_WAITING;
@@ -58,7 +59,7 @@ class HoldTest {
     private final HttpEndpoint a = proxy.with(HttpEndpoint.start(exchange -> {
         switch (exchange.target()) {
             case "/slow" -> {
-                released.orTimeout(100, TimeUnit.SECONDS).join();
+                released.orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join();
                 exchange.send(200, "a");
             }
             case "/events", "/chunks" -> {
@@ -145,7 +146,7 @@ class HoldTest {
     void failuresAreForgottenAndNoCheckRunsWhileItIsHeld() throws Exception {
         AtomicInteger status = new AtomicInteger(500);
         HttpEndpoint app = proxy.with(HttpEndpoint.start(exchange -> exchange.send(status.get(), "app")));
-        HealthCheckSpec check = new HealthCheckSpec("/", Duration.ofMillis(20), PATIENCE, 100, 1);
+        HealthCheckSpec check = new HealthCheckSpec("/", Duration.ofMillis(20), NEVER, 100, 1);
         proxy.start(SpecBuilder.web()
                 .upstream(new UpstreamSpec(
                                 "app",
@@ -217,7 +218,7 @@ class HoldTest {
 
     @Test
     void requestsDoNotWakeASleeperThatDrains() throws Exception {
-        proxy.start(SpecBuilder.webTo(a.address()).queue(new QueueSpec(Integer.MAX_VALUE, 1, PATIENCE)));
+        proxy.start(SpecBuilder.webTo(a.address()).queue(new QueueSpec(Integer.MAX_VALUE, 1, NEVER)));
         proxy.server()
                 .members()
                 .put(
@@ -346,9 +347,9 @@ class HoldTest {
 
     @Test
     void aRequestThatCannotConnectToAWithdrawnEndpointGoesToItsSuccessor() throws Exception {
-        QueueSpec patient = new QueueSpec(Integer.MAX_VALUE, 1, PATIENCE);
+        QueueSpec patient = new QueueSpec(Integer.MAX_VALUE, 1, NEVER);
         SilentAddress gone = proxy.with(SilentAddress.open());
-        proxy.start(SpecBuilder.webTo(gone.address()).queue(patient).connect(PATIENCE));
+        proxy.start(SpecBuilder.webTo(gone.address()).queue(patient));
         RawClient client = proxy.client()
                 .head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 2")
                 .send("hi");
@@ -393,7 +394,7 @@ class HoldTest {
     }
 
     private static void until(Callable<Boolean> condition) {
-        await().atMost(PATIENCE)
+        await()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(10))
                 .until(condition);

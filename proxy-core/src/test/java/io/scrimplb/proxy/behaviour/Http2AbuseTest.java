@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -10,6 +11,7 @@ import io.scrimplb.proxy.partners.H2Frame;
 import io.scrimplb.proxy.partners.Hpack;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -25,6 +27,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -130,7 +133,7 @@ class Http2AbuseTest {
         RequestFilter holdsTheLoop = request -> {
             begun.incrementAndGet();
             busy.complete(null);
-            goOn.orTimeout(50, TimeUnit.SECONDS).join();
+            goOn.orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join();
             return null;
         };
         proxy.swap(SpecBuilder.webTo(endpoint.address()).filters(holdsTheLoop).revision(2));
@@ -389,6 +392,7 @@ class Http2AbuseTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aWindowThatIsNeverOpenedIsWaitedForOnlySoLong() throws Exception {
         HttpEndpoint large = proxy.with(HttpEndpoint.start(exchange -> exchange.send(200, "x".repeat(100_000))));
         proxy.swap(SpecBuilder.webTo(large.address()).clientIdle(Duration.ofMillis(500)));
@@ -403,9 +407,9 @@ class Http2AbuseTest {
 
     @Test
     void aFieldBlockThatNeverEndsIsWaitedForOnlySoLong() throws Exception {
-        proxy.swap(SpecBuilder.webTo(endpoint.address()).clientHeader(Duration.ofMillis(300)));
         H2Client slow = proxy.with(H2Client.connect(proxy.web()));
         slow.stillServes();
+        proxy.swap(SpecBuilder.webTo(endpoint.address()).clientHeader(Duration.ofMillis(300)));
         slow.send(H2Frame.of(H2Frame.HEADERS, 0, 1, get("/")));
 
         assertThat(slow.ended()).isIn(H2Frame.NO_ERROR, -1);
@@ -415,6 +419,7 @@ class Http2AbuseTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aPrefaceThatTricklesIsNoBetterThanOneThatStalls() throws Exception {
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientHeader(Duration.ofSeconds(1)));
         H2Client slow = proxy.with(H2Client.silent(proxy.web(), 0)).answeringNothing();
@@ -453,16 +458,18 @@ class Http2AbuseTest {
 
     @Test
     void anIdleConnectionIsEndedWhateverPingsItSends() throws Exception {
-        proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofMillis(400)));
         H2Client idle = proxy.with(H2Client.connect(proxy.web()));
         idle.stillServes();
         idle.send(H2Frame.ping(1));
+        proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofMillis(400)));
 
         assertThat(idle.ended()).isEqualTo(H2Frame.NO_ERROR);
+        proxy.swap(SpecBuilder.webTo(endpoint.address()));
         other = proxy.with(H2Client.connect(proxy.web()));
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aBodyThatStopsInTheMiddleIsWaitedForOnlySoLong() throws Exception {
         RecordingEndpoint recording = proxy.with(RecordingEndpoint.start());
         proxy.swap(SpecBuilder.webTo(recording.address()).clientIdle(Duration.ofMillis(500)));

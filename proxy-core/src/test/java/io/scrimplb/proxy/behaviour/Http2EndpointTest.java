@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -34,8 +35,6 @@ class Http2EndpointTest {
     /** Limit for a response that the client does not read: two windows of 16 KiB. */
     private static final long STANDING_BYTES = 32 * 1024 + 1;
 
-    private static final Duration SOON = Duration.ofSeconds(10);
-
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
 
@@ -55,7 +54,7 @@ class Http2EndpointTest {
 
     private static void pause(CountDownLatch until) throws IOException {
         try {
-            assertThat(until.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(until.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
@@ -254,7 +253,7 @@ class Http2EndpointTest {
 
         proxy.swap(SpecBuilder.webTo(other.address()).revision(2));
 
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
         assertThat(endpoint.goodbyes()).hasSize(1);
     }
 
@@ -275,7 +274,7 @@ class Http2EndpointTest {
                             + client.localAddress().getPort() + " ");
         }
         assertThat(endpoint.connections()).isEqualTo(2);
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
     }
 
     // ---- Refused requests
@@ -316,7 +315,7 @@ class Http2EndpointTest {
         H2Client client = proxy.with(H2Client.connect(proxy.web()));
         int stream = client.begin("POST", "a.test", "/");
         client.send(H2Frame.data(stream, false, "first"));
-        await().atMost(SOON).until(() -> asked.get() == 2);
+        await().until(() -> asked.get() == 2);
         client.send(H2Frame.headers(stream, true, Hpack.block("x-sum: 1")));
 
         assertThat(client.response(stream).text()).isEqualTo("first");
@@ -333,7 +332,7 @@ class Http2EndpointTest {
         RawClient client = to(endpoint);
         client.head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 60000");
         client.send("x".repeat(20_000));
-        await().atMost(SOON).until(() -> asked.get() == 1);
+        await().until(() -> asked.get() == 1);
         client.send("x".repeat(40_000));
 
         assertThat(client.response().status()).isEqualTo(502);
@@ -355,14 +354,14 @@ class Http2EndpointTest {
         }));
         RawClient first = to(endpoint);
         first.head("GET / HTTP/1.1", "Host: a.test");
-        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.requests() == 1);
 
         assertThat(post(proxy.client(), "hello").text()).isEqualTo("another");
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("another");
         last.countDown();
         assertThat(first.response().text()).isEqualTo("first");
         assertThat(endpoint.connections()).isEqualTo(2);
-        await().atMost(SOON).until(() -> endpoint.open() == 1);
+        await().until(() -> endpoint.open() == 1);
     }
 
     // ---- Ends
@@ -380,11 +379,11 @@ class Http2EndpointTest {
         }));
         RawClient client = to(endpoint);
         client.head("GET /left HTTP/1.1", "Host: a.test");
-        assertThat(asked.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
 
         client.reset();
 
-        await().atMost(SOON).until(() -> endpoint.resets().size() == 1);
+        await().until(() -> endpoint.resets().size() == 1);
         assertThat(endpoint.resets().get(0).errorCode()).isEqualTo(H2Frame.CANCEL);
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("served");
         assertThat(endpoint.connections()).isEqualTo(1);
@@ -424,7 +423,7 @@ class Http2EndpointTest {
         H2Client client = H2Client.connect(address(endpoint), H2Frame.INITIAL_WINDOW_SIZE, 100);
         proxy.with(client);
         int stream = client.get("a.test", "/");
-        await().atMost(SOON).until(() -> endpoint.requests() == 1 && endpoint.open() == 0);
+        await().until(() -> endpoint.requests() == 1 && endpoint.open() == 0);
 
         assertThat(client.response(stream).body()).hasSize(size);
     }
@@ -463,7 +462,7 @@ class Http2EndpointTest {
                 .connect(Duration.ofMillis(500))
                 .firstByte(Duration.ofSeconds(2)));
         RawClient first = proxy.client().head("GET /1 HTTP/1.1", "Host: a.test");
-        await().atMost(SOON).until(() -> proxy.server().activeExchanges() == 1);
+        await().until(() -> proxy.server().activeExchanges() == 1);
         RawClient second = proxy.client().head("GET /2 HTTP/1.1", "Host: a.test");
 
         assertThat(second.response().status()).isIn(502, 504);

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,6 +13,7 @@ import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.SocketException;
 import java.time.Duration;
@@ -18,12 +21,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Flow control, cancellation and the end of HTTP/2 connections. One stream must not affect the others. */
 class Http2FlowTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
 
     /** The window of each stream. */
 
@@ -79,7 +82,7 @@ class Http2FlowTest {
             assertThat(client.fetch("a.test", "/quick").text()).isEqualTo("quick");
         }
         client.send(H2Frame.windowUpdate(slow, 4 << 20));
-        await("the stream that is read again").atMost(SOON).until(() -> sent.get() > standing + (2 << 20));
+        await("the stream that is read again").until(() -> sent.get() > standing + (2 << 20));
     }
 
     @Test
@@ -90,11 +93,11 @@ class Http2FlowTest {
         H2Client deaf = proxy.with(H2Client.small(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 1 << 30));
         deaf.send(H2Frame.windowUpdate(0, 1 << 30));
         deaf.get("a.test", "/endless");
-        await().atMost(SOON).until(() -> endpoint.requests() == 1);
+        await().until(() -> endpoint.requests() == 1);
 
         proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(Duration.ofMillis(500)));
 
-        await("the end of the response").atMost(SOON).until(() -> {
+        await("the end of the response").until(() -> {
             deaf.sendAsFarAsTaken(H2Frame.ping(1));
             return gone.getCount() == 0;
         });
@@ -112,7 +115,7 @@ class Http2FlowTest {
 
         client.send(H2Frame.reset(stream, H2Frame.CANCEL));
 
-        assertThat(gone.await(10, java.util.concurrent.TimeUnit.SECONDS)).isTrue();
+        assertThat(gone.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS)).isTrue();
         proxy.awaitNothingInFlight();
         assertThat(client.fetch("a.test", "/quick").text()).isEqualTo("quick");
     }
@@ -131,7 +134,7 @@ class Http2FlowTest {
 
         client.abort();
 
-        assertThat(gone.await(10, java.util.concurrent.TimeUnit.SECONDS)).isTrue();
+        assertThat(gone.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS)).isTrue();
         for (int i = 0; i < 3; i++) {
             assertThat(log.next().error()).isEqualTo(ErrorCause.CLIENT_ABORTED);
         }
@@ -253,6 +256,7 @@ class Http2FlowTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void theWindowOfAFastUploadFromFarAwayGrows() throws Exception {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> exchange.send(
                 200, String.valueOf(exchange.body().transferTo(java.io.OutputStream.nullOutputStream())))));
@@ -298,7 +302,7 @@ class Http2FlowTest {
     @Test
     void dataBeyondTheWindowEndsTheStreamOrTheConnection() throws Exception {
         SilentAddress silent = proxy.with(SilentAddress.open());
-        proxy.start(SpecBuilder.webTo(silent.address()).connect(Duration.ofSeconds(50)));
+        proxy.start(SpecBuilder.webTo(silent.address()).connect(NEVER));
 
         assertThat(overrun(client()).errorCode()).isEqualTo(H2Frame.FLOW_CONTROL_ERROR);
     }
@@ -309,7 +313,7 @@ class Http2FlowTest {
         HttpEndpoint live = proxy.with(HttpEndpoint.start(
                 exchange -> exchange.send(200, String.valueOf(exchange.body().readAllBytes().length))));
         proxy.start(SpecBuilder.webTo(live.address())
-                .connect(Duration.ofSeconds(50))
+                .connect(NEVER)
                 .upstream("silent", silent.address())
                 .route("silent.test", "/", "silent"));
         H2Client client = client();
@@ -343,7 +347,7 @@ class Http2FlowTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         H2Client client = client().answeringNothing();
         int stream = client.get("a.test", "/");
-        assertThat(arrived.await(10, java.util.concurrent.TimeUnit.SECONDS)).isTrue();
+        assertThat(arrived.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS)).isTrue();
 
         proxy.swap(SpecBuilder.bare().upstream("app", endpoint.address()));
 

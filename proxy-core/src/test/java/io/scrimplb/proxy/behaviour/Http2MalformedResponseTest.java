@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,7 +12,6 @@ import io.scrimplb.proxy.partners.Hpack;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import java.io.IOException;
-import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -202,7 +202,7 @@ class Http2MalformedResponseTest {
 
         unread.head("GET /bad HTTP/1.1", "Host: a.test");
 
-        assertThat(codes.poll(20, TimeUnit.SECONDS))
+        assertThat(codes.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .isIn(H2Frame.FLOW_CONTROL_ERROR, H2EndpointExchange.CONNECTION_ENDED);
         assertThat(proxy.client().get("a.test", "/good").text()).isEqualTo("fine");
     }
@@ -229,7 +229,7 @@ class Http2MalformedResponseTest {
 
         client.head("POST /bad HTTP/1.1", "Host: a.test", "Content-Length: 0");
 
-        await().atMost(Duration.ofSeconds(15)).until(() -> endpoint.requests() == 1 && endpoint.open() == 0);
+        await().until(() -> endpoint.requests() == 1 && endpoint.open() == 0);
         assertThat(proxy.client().get("a.test", "/good").text()).isEqualTo("fine");
         assertThat(endpoint.connections()).isEqualTo(2);
     }

@@ -1,9 +1,11 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -14,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -59,7 +62,7 @@ class Http2PeersTest {
             // Debian has no h2spec, so CI cannot install it.
             return command[0].equals("h2spec") ? Assumptions.abort(reason) : Prerequisite.missing(reason);
         }
-        assertThat(process.waitFor(100, TimeUnit.SECONDS))
+        assertThat(process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .as(command[0] + " ends")
                 .isTrue();
         return Files.readString(output, StandardCharsets.ISO_8859_1);
@@ -86,6 +89,7 @@ class Http2PeersTest {
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void nghttpGetsAndPosts() throws Exception {
         assertThat(run("nghttp", url("/n"))).startsWith("GET /n ");
         assertThat(run("nghttp", "-d", body.toString(), url("/n"))).startsWith("POST /n " + digestOfBody());
@@ -94,6 +98,7 @@ class Http2PeersTest {
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void h2loadLosesNoRequest() throws Exception {
         String report = run("h2load", "-n", "3000", "-c", "8", "-m", "32", url("/l"));
 
@@ -101,6 +106,7 @@ class Http2PeersTest {
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void h2specFindsNothingButThatThisPortSpeaksHttp11Too() throws Exception {
         String report = run("h2spec", "-p", Integer.toString(proxy.web().getPort()), "-h", "127.0.0.1", "-o", "4");
 

@@ -2,9 +2,10 @@ package io.scrimplb.proxy.behaviour;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.H2Client;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,7 +13,6 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the behaviour tests with HTTP/2 clients. Leaves out tests that have no meaning in HTTP/2 or an own version elsewhere. */
 class Http2SuitesTest {
     @Nested
-    @Slow
     class Bodies extends BodyTest {
         {
             proxy.overHttp2();
@@ -66,7 +66,6 @@ class Http2SuitesTest {
     }
 
     @Nested
-    @Slow
     class ClientAffinity extends ClientAffinityTest {
         {
             proxy.overHttp2();
@@ -99,7 +98,6 @@ class Http2SuitesTest {
     }
 
     @Nested
-    @Slow
     class Retries extends RetryTest {
         {
             proxy.overHttp2();
@@ -131,7 +129,7 @@ class Http2SuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.TIMING)
     class Timeouts extends TimeoutTest {
         {
             proxy.overHttp2();
@@ -149,7 +147,7 @@ class Http2SuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.SCENARIOS)
     class BackPressure extends BackPressureTest {
         {
             proxy.overHttp2();
@@ -173,7 +171,6 @@ class Http2SuitesTest {
     }
 
     @Nested
-    @Slow
     class WebSockets extends WebSocketTest {
         {
             proxy.overHttp2();

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
@@ -7,11 +8,11 @@ import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.QuicPeer;
 import io.scrimplb.proxy.partners.RawClient;
-import io.scrimplb.testing.Slow;
-import java.time.Duration;
+import io.scrimplb.testing.Part;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.provider.Arguments;
@@ -72,7 +73,7 @@ class Http3SuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.SCENARIOS)
     class RouteFilters extends RouteFilterTest {
         {
             proxy.overHttp3();
@@ -80,7 +81,7 @@ class Http3SuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.SCENARIOS)
     class ClientAffinity extends ClientAffinityTest {
         {
             proxy.overHttp3();
@@ -113,7 +114,7 @@ class Http3SuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.TIMING)
     class Retries extends RetryTest {
         {
             proxy.overHttp3();
@@ -121,7 +122,7 @@ class Http3SuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.SCENARIOS)
     class Routing extends RoutingTest {
         {
             proxy.overHttp3();
@@ -156,11 +157,11 @@ class Http3SuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.TIMING)
     class Timeouts extends TimeoutTest {
         {
             // It also limits the handshake, which a busy machine does not finish in half a second.
-            forHead = Duration.ofSeconds(30);
+            forHead = NEVER;
             proxy.overHttp3();
         }
 
@@ -207,7 +208,6 @@ class Http3SuitesTest {
     }
 
     @Nested
-    @Slow
     class Telemetry extends TelemetryTest {
         {
             proxy.overHttp3();

@@ -13,7 +13,6 @@ import io.scrimplb.proxy.partners.WireReader;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.testing.RefusingAddress;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
@@ -23,7 +22,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** HTTP endpoints that want a PROXY header. Each of their connections serves one client. */
 class HttpProxyHeaderTest {
-    private static final Duration SOON = Duration.ofSeconds(8);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -60,7 +58,7 @@ class HttpProxyHeaderTest {
                 }
             }
         }
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -37,7 +38,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** TLS to endpoints: which certificates the proxy accepts, and what the client gets after a refusal. */
 final class HttpsEndpointTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
     private static final TestAuthority AUTHORITY = TestAuthority.SHARED;
     private static final CertificateSpec NAMED = AUTHORITY.ec("backend.example");
     private static final CertificateSpec ADDRESSED = AUTHORITY.ec("127.0.0.1", "::1");
@@ -160,7 +160,7 @@ final class HttpsEndpointTest {
 
     private static void pause(CountDownLatch until) {
         try {
-            assertThat(until.await(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(until.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         } catch (InterruptedException e) {
             throw new IllegalStateException(e);
         }
@@ -183,7 +183,7 @@ final class HttpsEndpointTest {
         for (int i = 0; i < 5; i++) {
             clients.add(proxy.client().head("GET / HTTP/1.1", "Host: a.test"));
         }
-        await().atMost(SOON).until(() -> proxy.server().activeExchanges() == 6);
+        await().until(() -> proxy.server().activeExchanges() == 6);
         greet.countDown();
 
         for (RawClient client : clients) {
@@ -208,7 +208,7 @@ final class HttpsEndpointTest {
         for (int i = 0; i < 8; i++) {
             clients.add(proxy.client().head("GET / HTTP/1.1", "Host: a.test"));
         }
-        await().atMost(SOON).until(() -> proxy.server().activeExchanges() == 8);
+        await().until(() -> proxy.server().activeExchanges() == 8);
         greet.countDown();
 
         for (RawClient client : clients) {
@@ -243,7 +243,7 @@ final class HttpsEndpointTest {
         for (int i = 0; i < 8; i++) {
             clients.add(proxy.client().head("GET / HTTP/1.1", "Host: a.test"));
         }
-        await().atMost(SOON).until(() -> proxy.server().activeExchanges() == 8);
+        await().until(() -> proxy.server().activeExchanges() == 8);
         first.countDown();
 
         for (RawClient client : clients) {

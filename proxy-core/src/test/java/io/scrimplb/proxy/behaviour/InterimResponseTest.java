@@ -12,7 +12,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** 1xx responses (RFC 9110 section 15.2) and {@code Expect: 100-continue} (section 10.1.1). */
 class InterimResponseTest {
-    private static final Duration SOON = Duration.ofSeconds(5);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();

@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -21,7 +24,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** How long connections stay open on both sides, and the order of responses (RFC 9112 section 9). */
 class KeepAliveTest {
-    private static final Duration SOON = Duration.ofSeconds(5);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -89,7 +91,7 @@ class KeepAliveTest {
         for (String expected : List.of("/1=", "/2=hello", "/3=abc", "/none=", "/4=", "/5=")) {
             assertThat(client.response().text()).isEqualTo(expected);
         }
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
@@ -129,7 +131,7 @@ class KeepAliveTest {
             RawResponse response = client.get("a.test", "/", "Connection: close");
             assertThat(response.text()).isEqualTo("a");
             assertThat(response.head().lists("Connection", "close")).isTrue();
-            assertThat(client.closedWithin(SOON)).isTrue();
+            assertThat(client.closedWithin(PATIENCE)).isTrue();
         }
 
         assertThat(endpoint.connections()).isEqualTo(1);
@@ -184,7 +186,7 @@ class KeepAliveTest {
         CountDownLatch done = new CountDownLatch(1);
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             exchange.send(413, "too much");
-            awaitAtMost(done, Duration.ofSeconds(20));
+            awaitAtMost(done, NEVER);
             exchange.closeAfterwards();
         }));
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
@@ -196,7 +198,7 @@ class KeepAliveTest {
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(response.text()).isEqualTo("too much");
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
         done.countDown();
     }
 
@@ -291,7 +293,7 @@ class KeepAliveTest {
 
         client.reset();
 
-        assertThat(never.await(5, TimeUnit.SECONDS)).isTrue();
+        assertThat(never.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -311,7 +313,7 @@ class KeepAliveTest {
 
         client.reset();
 
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
     }
 
     @Test

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,18 +11,19 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Limits for what a client or an endpoint can make the proxy hold. */
 class LimitTest {
-    private static final Duration SOON = Duration.ofSeconds(5);
     private static final int HEAD_BYTES = 4096;
     private static final int HEADER_COUNT = 10;
 
@@ -87,11 +89,11 @@ class LimitTest {
         assertThat(one.get("a.test", "/").status()).isEqualTo(200);
         assertThat(two.get("a.test", "/").status()).isEqualTo(200);
 
-        assertThat(proxy.client().closedWithin(SOON)).isTrue();
+        assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
         assertThat(two.get("a.test", "/").status()).isEqualTo(200);
 
         one.close();
-        await().atMost(SOON).ignoreException(IOException.class).until(() -> {
+        await().ignoreException(IOException.class).until(() -> {
             try (RawClient next = RawClient.connect(proxy.web())) {
                 return next.get("a.test", "/").status() == 200;
             }
@@ -107,7 +109,7 @@ class LimitTest {
         assertThat(one.get("a.test", "/").status()).isEqualTo(200);
         assertThat(two.get("a.test", "/").status()).isEqualTo(200);
 
-        assertThat(proxy.client().closedWithin(SOON)).isTrue();
+        assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
         assertThat(errors(ErrorCause.CLIENT_CONNECTIONS)).isEqualTo(1);
         assertThat(one.get("a.test", "/").status()).isEqualTo(200);
 
@@ -115,7 +117,7 @@ class LimitTest {
         proxy.swap(SpecBuilder.webTo(endpoint.address()).limits(limits).trusted("127.0.0.0/8"));
         assertThat(named("192.0.2.1").get("a.test", "/").status()).isEqualTo(200);
         assertThat(named("192.0.2.1").get("a.test", "/").status()).isEqualTo(200);
-        assertThat(named("192.0.2.1").closedWithin(SOON)).isTrue();
+        assertThat(named("192.0.2.1").closedWithin(PATIENCE)).isTrue();
         assertThat(named("192.0.2.2").get("a.test", "/").status()).isEqualTo(200);
     }
 
@@ -124,6 +126,7 @@ class LimitTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aBodyThatTricklesEndsAndASlowOneDoesNot() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address())
                 .limits(LimitSpec.defaults().withMinRate(200, Duration.ofSeconds(1))));
@@ -134,7 +137,7 @@ class LimitTest {
         slow.head(head);
         AtomicInteger sent = new AtomicInteger();
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(50)).until(() -> {
+        await().atMost(Duration.ofSeconds(5)).pollInterval(Duration.ofMillis(50)).until(() -> {
             slow.send("x".repeat(25));
             sent.addAndGet(25);
             trickling.send("x");
@@ -168,7 +171,7 @@ class LimitTest {
         RawClient calling = proxy.client().head("POST / HTTP/1.1", "Host: a.test", "Transfer-Encoding: chunked");
         AtomicInteger sent = new AtomicInteger();
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(100)).until(() -> {
+        await().pollInterval(Duration.ofMillis(100)).until(() -> {
             calling.send("1\r\nx\r\n");
             return sent.incrementAndGet() == 25;
         });
@@ -188,7 +191,7 @@ class LimitTest {
         client.send(H2Frame.windowUpdate(0, 1 << 20));
         int slow = client.get("a.test", "/large");
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(50)).until(() -> {
+        await().pollInterval(Duration.ofMillis(50)).until(() -> {
             client.send(H2Frame.windowUpdate(slow, 1));
             return errors(ErrorCause.CLIENT_TIMEOUT) == 1;
         });

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -11,6 +13,7 @@ import io.scrimplb.proxy.partners.TestAuthority;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -22,12 +25,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What happens to listeners when a spec is applied, and how faults in a spec are reported. */
 class ListenerTest {
-    private static final Duration SOON = Duration.ofSeconds(5);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -61,7 +64,7 @@ class ListenerTest {
         CountDownLatch answer = new CountDownLatch(1);
         HttpEndpoint slow = proxy.with(HttpEndpoint.start(exchange -> {
             try {
-                answer.await(20, TimeUnit.SECONDS);
+                answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 throw new java.io.IOException(e);
             }
@@ -79,7 +82,7 @@ class ListenerTest {
         proxy.swap(webTo("a").revision(2));
 
         assertThat(proxy.server().boundListeners()).doesNotContainKey("more");
-        await().atMost(SOON)
+        await()
                 .untilAsserted(
                         () -> assertThatThrownBy(() -> RawClient.connect(gone).close())
                                 .isInstanceOf(UncheckedIOException.class));
@@ -90,6 +93,7 @@ class ListenerTest {
 
     /** Each port is closed after a wait for clients' handshakes. Further changes must not wait for all of them in turn. */
     @Test
+    @Tag(Part.TIMING)
     void manyListenersCloseTogether() {
         SpecBuilder many = webTo("a");
         for (int i = 0; i < 20; i++) {
@@ -118,7 +122,7 @@ class ListenerTest {
 
         assertThat(proxy.web().getPort()).isEqualTo(free);
         assertThat(answer(SpecBuilder.WEB, "a.test")).isEqualTo("a");
-        await().atMost(SOON)
+        await()
                 .untilAsserted(
                         () -> assertThatThrownBy(() -> RawClient.connect(before).close())
                                 .isInstanceOf(UncheckedIOException.class));
@@ -211,7 +215,7 @@ class ListenerTest {
         CountDownLatch answer = new CountDownLatch(1);
         HttpEndpoint slow = proxy.with(HttpEndpoint.start(exchange -> {
             try {
-                answer.await(20, TimeUnit.SECONDS);
+                answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 throw new java.io.IOException(e);
             }
@@ -241,7 +245,7 @@ class ListenerTest {
 
         proxy.server().close();
 
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
         assertThatThrownBy(() -> new Socket(address.getAddress(), address.getPort()).close())
                 .isInstanceOf(java.io.IOException.class);
     }
@@ -256,7 +260,7 @@ class ListenerTest {
 
         proxy.swap(webTo("a").revision(2));
 
-        assertThat(idle.closedWithin(SOON)).isTrue();
+        assertThat(idle.closedWithin(PATIENCE)).isTrue();
         assertThat(other.get("a.test", "/").text()).isEqualTo("a");
     }
 
@@ -275,7 +279,7 @@ class ListenerTest {
         CountDownLatch swapped = new CountDownLatch(1);
         proxy.server().threads().get(0).execute(() -> {
             try {
-                swapped.await(20, TimeUnit.SECONDS);
+                swapped.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -291,6 +295,6 @@ class ListenerTest {
         assertThat(TlsClient.asking("a.test").over(byTls).get("a.test", "/").text())
                 .isEqualTo("a");
         assertThat(byTcp.send("x").exactText(1)).isEqualTo("x");
-        swap.get(20, TimeUnit.SECONDS);
+        swap.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.partners.HttpEndpoint;
@@ -155,7 +156,7 @@ class LocalReplyTest {
                         .getBytes(java.nio.charset.StandardCharsets.ISO_8859_1));
 
         assertThat(client.response().status()).isEqualTo(404);
-        assertThat(client.silentFor(Duration.ofMillis(300)) || client.closedWithin(Duration.ofSeconds(5)))
+        assertThat(client.silentFor(Duration.ofMillis(300)) || client.closedWithin(PATIENCE))
                 .as("no second response")
                 .isTrue();
     }
@@ -170,7 +171,7 @@ class LocalReplyTest {
 
         assertThat(response.status()).isEqualTo(404);
         assertThat(response.head().has("Transfer-Encoding")).isFalse();
-        assertThat(client.closedWithin(Duration.ofSeconds(5))).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
     @ParameterizedTest

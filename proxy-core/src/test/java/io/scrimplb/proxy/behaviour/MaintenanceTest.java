@@ -32,14 +32,15 @@ class MaintenanceTest {
 
     @Test
     void clientsGetTheMessageAndTheTimeUntilTheEnd() throws Exception {
-        start(MESSAGE, Optional.of(Instant.now().plusSeconds(600)));
+        Instant end = Instant.now().plusSeconds(600);
+        start(MESSAGE, Optional.of(end));
 
         RawResponse page = proxy.client().get("a.test", "/");
         RawResponse json = proxy.client().get("a.test", "/", "Accept: application/json");
 
         assertThat(page.status()).isEqualTo(503);
         assertThat(page.head().value("X-Scrimp-Error")).isEqualTo("maintenance");
-        assertThat(Integer.parseInt(page.head().value("Retry-After"))).isBetween(580, 601);
+        assertThat(Long.parseLong(page.head().value("Retry-After"))).isBetween(Duration.between(Instant.now(), end).toSeconds() - 1, 601L);
         assertThat(page.text()).contains("<p>back at &quot;noon&quot; &lt;b&gt;&amp; better&lt;/b&gt;</p>");
         assertThat(json.text()).contains("\"message\":\"back at \\\"noon\\\" <b>& better</b>\"");
         assertThat(endpoint.requests()).isZero();
@@ -49,7 +50,7 @@ class MaintenanceTest {
     void itEndsByItself() throws Exception {
         start("", Optional.of(Instant.now().plusMillis(300)));
 
-        await().atMost(Duration.ofSeconds(10))
+        await()
                 .until(() -> proxy.client().get("a.test", "/").status() == 200);
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,7 +15,6 @@ import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.http.HttpClient;
-import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
@@ -36,7 +37,7 @@ class MemberReportsTest {
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final HttpEndpoint a = proxy.with(HttpEndpoint.start(exchange -> {
         if (exchange.target().equals("/slow")) {
-            released.orTimeout(30, TimeUnit.SECONDS).join();
+            released.orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join();
         }
         exchange.send(200, "a");
     }));
@@ -68,7 +69,7 @@ class MemberReportsTest {
         report(a.address(), DRAINING);
 
         try (RawClient client = RawClient.connect(proxy.address("raw"))) {
-            assertThat(client.closedWithin(Duration.ofSeconds(20))).isTrue();
+            assertThat(client.closedWithin(PATIENCE)).isTrue();
         }
 
         assertThat(a.connections()).isZero();
@@ -163,7 +164,7 @@ class MemberReportsTest {
     private RemainingWork remaining(InetSocketAddress endpoint) throws Exception {
         CompletableFuture<RemainingWork> answer = new CompletableFuture<>();
         proxy.server().members().remainingWork(member(endpoint), answer::complete);
-        return answer.get(Duration.ofSeconds(10).toSeconds(), TimeUnit.SECONDS);
+        return answer.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private static String member(InetSocketAddress endpoint) {

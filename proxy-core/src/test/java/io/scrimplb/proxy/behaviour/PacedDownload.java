@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.MessageHead;
 import io.scrimplb.proxy.partners.RawClient;
@@ -11,8 +13,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Downloads a body step by step, as the test permits. */
 final class PacedDownload implements AutoCloseable {
-    private static final int WAIT_SECONDS = 60;
-
     private final RawClient client;
     private final long step;
     private final Semaphore permitted = new Semaphore(0);
@@ -46,7 +46,7 @@ final class PacedDownload implements AutoCloseable {
     /** The SHA-256 of the whole body. Permits all remaining steps. */
     String digest() throws Exception {
         permitted.release(1_000_000);
-        return digest.get(WAIT_SECONDS, TimeUnit.SECONDS);
+        return digest.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void read(ReceivedBody body) {
@@ -60,7 +60,7 @@ final class PacedDownload implements AutoCloseable {
     private void pace(long total) {
         try {
             while (total > allowance) {
-                if (!permitted.tryAcquire(WAIT_SECONDS, TimeUnit.SECONDS)) {
+                if (!permitted.tryAcquire(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
                     throw new IllegalStateException("the test stopped pacing its download");
                 }
                 allowance += step;

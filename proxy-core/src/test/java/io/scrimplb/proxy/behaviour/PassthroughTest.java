@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -15,6 +17,7 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import io.scrimplb.proxy.tls.Hellos;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,12 +26,12 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** TLS connections that are passed through to the endpoint, byte by byte. */
 class PassthroughTest {
-    private static final Duration SOON = Duration.ofSeconds(8);
     private static final String V1 = "PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n";
     /** A fatal alert (RFC 8446, 6). */
     private static final String UNRECOGNIZED_NAME = "\025\003\003\0\002\002\160";
@@ -232,13 +235,14 @@ class PassthroughTest {
         }));
         proxy.start(to(waiting));
         RawClient client = proxy.client().send(hello("a.test"));
-        await().atMost(SOON).until(() -> waiting.open() == 1);
+        await().until(() -> waiting.open() == 1);
         client.reset();
 
-        assertThat(gone.await(8, TimeUnit.SECONDS)).isTrue();
+        assertThat(gone.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void aThousandClientsInsideTheirHellosHoldLittleAndEndWithTheDeadline() throws Exception {
         proxy.start(to(named("app")).clientHeader(Duration.ofSeconds(4)));
         byte[] hello = hello("a.test");
@@ -252,7 +256,7 @@ class PassthroughTest {
         assertThat(directBytes() - before).isLessThan(8L << 20);
 
         for (RawClient client : clients) {
-            assertThat(client.closedWithin(Duration.ofSeconds(15))).isTrue();
+            assertThat(client.closedWithin(PATIENCE)).isTrue();
         }
         assertThat(reached("a.test")).isEqualTo("app");
     }

@@ -15,14 +15,13 @@ final class Plateau {
     static final long UPLOAD_HELD_AT_MOST = 48L << 20;
 
     private static final Duration STILL = Duration.ofMillis(700);
-    private static final Duration LIMIT = Duration.ofSeconds(20);
 
     private Plateau() {}
 
     /** The value at which the count has stopped for a while after leaving zero. */
     static long of(AtomicLong count) {
         long[] last = {0, System.nanoTime()};
-        await("the count to stand still").atMost(LIMIT).until(() -> {
+        await("the count to stand still").until(() -> {
             long now = count.get();
             if (now == 0 || now != last[0]) {
                 last[0] = now;

@@ -1,11 +1,11 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
-import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
@@ -13,7 +13,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What happens to idle connections to endpoints. */
 class PoolTest {
-    private static final Duration SOON = Duration.ofSeconds(8);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -30,7 +29,7 @@ class PoolTest {
 
         proxy.swap(SpecBuilder.webTo(staying.address()).revision(2));
 
-        await().atMost(SOON).until(() -> leaving.open() == 0);
+        await().until(() -> leaving.open() == 0);
         assertThat(staying.open()).isEqualTo(1);
         assertThat(client.get("a.test", "/").text()).isEqualTo("staying");
         assertThat(staying.connections()).as("its connection outlived the swap").isEqualTo(1);
@@ -41,7 +40,7 @@ class PoolTest {
         CountDownLatch answer = new CountDownLatch(1);
         HttpEndpoint leaving = proxy.with(HttpEndpoint.start(exchange -> {
             try {
-                answer.await(20, TimeUnit.SECONDS);
+                answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             } catch (InterruptedException e) {
                 throw new java.io.IOException(e);
             }
@@ -57,7 +56,7 @@ class PoolTest {
         answer.countDown();
 
         assertThat(client.response().text()).isEqualTo("done");
-        await().atMost(SOON).until(() -> leaving.open() == 0);
+        await().until(() -> leaving.open() == 0);
         assertThat(client.get("a.test", "/").text()).isEqualTo("staying");
     }
 

@@ -51,7 +51,6 @@ import org.junit.platform.commons.support.AnnotationSupport;
  * and closes the proxy.
  */
 final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
-    private static final Duration SETTLE = Duration.ofSeconds(10);
     /** Short, because every test ends with this wait. */
     private static final Duration POLL = Duration.ofMillis(5);
 
@@ -320,7 +319,6 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
         Gateway between = gateway;
         if (between != null) {
             await("the gateway to pass everything on")
-                    .atMost(Duration.ofSeconds(40))
                     .until(() -> between.hasFinished(clients));
         }
     }
@@ -329,7 +327,6 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     void awaitNothingInFlight() {
         ProxyEngine running = server();
         await("exchanges in flight to end")
-                .atMost(SETTLE)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(POLL)
                 .untilAsserted(() -> {

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -11,10 +12,12 @@ import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -23,7 +26,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The PROXY header before HTTP: from whom it is accepted, and its effects. */
 class ProxyHeaderTest {
     private static final Duration SHORT = Duration.ofMillis(500);
-    private static final Duration SOON = Duration.ofSeconds(8);
     private static final String V1 = "PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n";
     private static final String V2_SIGNATURE = "\r\n\r\n\0\r\nQUIT\n";
     /** The same addresses and ports as in the text form, then a TLV. */
@@ -113,7 +115,7 @@ class ProxyHeaderTest {
             RawClient client = proxy.client();
             RawResponse response = client.send(header + REQUEST + "\r\n").response();
             assertThat(response.status()).isEqualTo(400);
-            assertThat(client.closedWithin(SOON)).isTrue();
+            assertThat(client.closedWithin(PATIENCE)).isTrue();
         }
         assertThat(endpoint.bytesReceived()).isZero();
     }
@@ -190,22 +192,23 @@ class ProxyHeaderTest {
     void aTrustedPeerThatSaysNothingIsClosedAsAnIdleOneIs() throws Exception {
         proxy.start(trusting("127.0.0.0/8").clientIdle(SHORT));
 
-        assertThat(proxy.client().closedWithin(SOON)).isTrue();
+        assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
     void aDrainClosesATrustedPeerThatHasSaidNothing() throws Exception {
         proxy.start(trusting("127.0.0.0/8"));
         RawClient client = proxy.client();
-        await().atMost(SOON)
+        await()
                 .until(() -> proxy.server().traffic().listeners().stream()
                         .anyMatch(listener -> listener.connections() == 1));
 
-        assertThat(proxy.server().drain(SOON, true)).isTrue();
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void aThousandSilentPeersInsideTheirHeadersEndWithTheDeadline() throws Exception {
         proxy.start(trusting("127.0.0.0/8").clientHeader(Duration.ofSeconds(2)));
         List<RawClient> clients = new ArrayList<>();
@@ -215,7 +218,7 @@ class ProxyHeaderTest {
         send(V1 + REQUEST + "\r\n");
 
         for (RawClient client : clients) {
-            assertThat(client.closedWithin(SOON)).isTrue();
+            assertThat(client.closedWithin(PATIENCE)).isTrue();
         }
         assertThat(errors(ErrorCause.HEADER_TIMEOUT)).isEqualTo(1_000);
         send(V1 + REQUEST + "\r\n");
@@ -228,7 +231,7 @@ class ProxyHeaderTest {
         proxy.client().send("PR").halfClose();
         proxy.client().send(V2_SIGNATURE).reset();
 
-        await().atMost(SOON)
+        await()
                 .until(() -> proxy.server().traffic().listeners().stream()
                         .allMatch(listener -> listener.connections() == 0));
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -29,7 +30,6 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Requests that wait because their application has no endpoint for them at the moment. */
 final class QueueTest {
     private static final int NO_LIMIT = Integer.MAX_VALUE;
-    private static final Duration LONG = Duration.ofSeconds(30);
     private static final Duration SHORT = Duration.ofMillis(300);
 
     @RegisterExtension
@@ -46,7 +46,7 @@ final class QueueTest {
     @ParameterizedTest
     @EnumSource
     void aRequestToAnApplicationWithoutAnEndpointWaitsForOne(EndpointKind kind) throws Exception {
-        proxy.start(kind.spec().queue(new QueueSpec(NO_LIMIT, 10, LONG)));
+        proxy.start(kind.spec().queue(new QueueSpec(NO_LIMIT, 10, NEVER)));
         CompletableFuture<Boolean> answered = CompletableFuture.supplyAsync(() -> {
             try {
                 return kind.answers(proxy);
@@ -64,7 +64,7 @@ final class QueueTest {
     @Test
     void aRequestWaitsWhileTheApplicationRestarts() throws Exception {
         HttpEndpoint application = proxy.with(HttpEndpoint.named("up"));
-        proxy.start(SpecBuilder.webTo(application.address()).queue(new QueueSpec(NO_LIMIT, 10, LONG)));
+        proxy.start(SpecBuilder.webTo(application.address()).queue(new QueueSpec(NO_LIMIT, 10, NEVER)));
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("up");
         application.stopAccepting();
         application.closeConnections();
@@ -90,7 +90,7 @@ final class QueueTest {
 
     @Test
     void whenTheQueueIsFullFurtherRequestsGet503AtOnceUntilSomebodyLeaves() throws Exception {
-        proxy.start(SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 2, LONG)));
+        proxy.start(SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 2, NEVER)));
         RawClient first = sent("/1");
         sent("/2");
         awaitActive(2);
@@ -121,7 +121,7 @@ final class QueueTest {
             current.decrementAndGet();
             exchange.send(200, exchange.target());
         }));
-        proxy.start(SpecBuilder.webTo(application.address()).queue(new QueueSpec(1, 3, LONG)));
+        proxy.start(SpecBuilder.webTo(application.address()).queue(new QueueSpec(1, 3, NEVER)));
         List<RawClient> clients = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
             clients.add(sent("/" + i));
@@ -156,7 +156,7 @@ final class QueueTest {
             exchange.send(200, exchange.target());
         }));
         proxy.start(SpecBuilder.webTo(application.address())
-                .queue(new QueueSpec(1, 3, LONG))
+                .queue(new QueueSpec(1, 3, NEVER))
                 .trusted("127.0.0.0/8"));
         List<RawClient> greedy = new ArrayList<>();
         for (int i = 0; i < 4; i++) {
@@ -176,7 +176,7 @@ final class QueueTest {
     @ParameterizedTest
     @EnumSource
     void aRequestThatHasWaitedDoesNotGetPastAFilterThatHasComeMeanwhile(EndpointKind kind) throws Exception {
-        proxy.start(kind.spec().queue(new QueueSpec(NO_LIMIT, 10, LONG)));
+        proxy.start(kind.spec().queue(new QueueSpec(NO_LIMIT, 10, NEVER)));
         CompletableFuture<Boolean> answered = CompletableFuture.supplyAsync(() -> {
             try {
                 return kind.answers(proxy);
@@ -196,7 +196,7 @@ final class QueueTest {
         Condition admin =
                 new Condition(List.of(), List.of("/admin"), List.of(), List.of(), List.of(), List.of(), Map.of());
         FilterSpec closed = new ConditionalSpec(admin, List.of(), new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, ""));
-        proxy.start(SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, LONG)).filters(closed));
+        proxy.start(SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, NEVER)).filters(closed));
         RawClient client = sent("/");
         awaitActive(1);
 

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
@@ -25,6 +26,7 @@ import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.HandshakeResult;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -40,6 +42,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -48,7 +51,6 @@ final class QuicAbuseTest {
     private static final String SECURE = "secure";
     private static final String HOST = "app.example";
     private static final int LARGE = 1_000_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture().loops(1);
@@ -71,7 +73,7 @@ final class QuicAbuseTest {
                 .https(SECURE, SpecBuilder.anyPort())
                 .upstream("app", app.address())
                 .route(SECURE, HOST, "/", "app")
-                .clientHeader(Duration.ofMinutes(5))
+                .clientHeader(NEVER)
                 .tls(new TlsSpec(List.of(TestAuthority.SHARED.ec(HOST)), List.of(), List.of(), true, true)));
     }
 
@@ -97,7 +99,7 @@ final class QuicAbuseTest {
         FirstPackets packets = new FirstPackets();
         AtomicInteger offset = new AtomicInteger();
         try (DatagramSocket stranger = new DatagramSocket()) {
-            await().atMost(PATIENCE).pollInterval(Duration.ofMillis(2)).until(() -> {
+            await().pollInterval(Duration.ofMillis(2)).until(() -> {
                 ByteBuffer frames = ByteBuffer.allocate(FirstPackets.FRAME_BYTES);
                 while (frames.hasRemaining()) {
                     // CRYPTO with one byte, below the offset at which quiche would end the connection.
@@ -116,8 +118,8 @@ final class QuicAbuseTest {
     void aDownloadCannotBeAimedAtSomebodyElse() throws Exception {
         DatagramPath path = proxy.with(new DatagramPath(proxy.address(SECURE)));
         client(path.address()).get(HOST, "/large");
-        await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == 1);
-        byte[] last = await().atMost(PATIENCE).until(path::lastOfClient, datagram -> datagram[0] >= 0);
+        await().until(() -> proxy.server().activeExchanges() == 1);
+        byte[] last = await().until(path::lastOfClient, datagram -> datagram[0] >= 0);
         path.close();
         // The connection's ID, and nothing that can be decrypted.
         byte[] forged = Arrays.copyOf(last, 60);
@@ -128,7 +130,7 @@ final class QuicAbuseTest {
             send(victim.socket(), forged);
             release.complete(null);
 
-            await().atMost(PATIENCE).until(() -> counters().dropped(DropReason.REFUSED) > 0);
+            await().until(() -> counters().dropped(DropReason.REFUSED) > 0);
             ByteBuffer got = ByteBuffer.allocate(LARGE);
             victim.configureBlocking(false);
             while (victim.receive(got) != null) {
@@ -140,11 +142,12 @@ final class QuicAbuseTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aClientThatHasMovedGetsItsWholeDownload() throws Exception {
         DatagramPath path = proxy.with(new DatagramPath(proxy.address(SECURE)));
         QuicPeer client = client(path.address());
         QuicPeer.Call download = client.get(HOST, "/large");
-        await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == 1);
+        await().until(() -> proxy.server().activeExchanges() == 1);
 
         DatagramSocket moved = path.sender("127.0.0.5", true);
         path.route(number -> moved);

@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -30,7 +33,7 @@ import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.telemetry.DropReason;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.transport.MemoryBudget;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
@@ -49,7 +52,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -59,7 +64,6 @@ final class QuicTest {
     private static final String SECURE = "secure";
     private static final String HOST = "app.example";
     private static final int LARGE = 3_000_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
     private static final CertificateSpec FIRST = TestAuthority.SHARED.ec("first.example");
     private static final CertificateSpec OF_HOST = TestAuthority.SHARED.ec(HOST);
 
@@ -139,7 +143,7 @@ final class QuicTest {
     }
 
     private void awaitActive(int exchanges) {
-        await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == exchanges);
+        await().until(() -> proxy.server().activeExchanges() == exchanges);
     }
 
     /** The head of the response to a request by TCP. */
@@ -158,7 +162,7 @@ final class QuicTest {
     @EnumSource(
             value = Transport.class,
             names = {"EPOLL", "IO_URING", "NIO"})
-    @Slow
+    @Tag(Part.SCENARIOS)
     void bodiesPassInBothDirections(Transport transport) throws Exception {
         proxy.on(transport).start(spec());
         QuicPeer client = client();
@@ -243,7 +247,7 @@ final class QuicTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void streamsThatEndEarlyMakeRoomForFurtherOnes() throws Exception {
         proxy.start(spec());
         QuicPeer client = client();
@@ -261,7 +265,7 @@ final class QuicTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.FLOODS)
     void cancelledRequestsDoNotPileUpAtTheApplication() throws Exception {
         proxy.start(spec());
         QuicPeer client = client();
@@ -289,7 +293,7 @@ final class QuicTest {
             }
         };
 
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).until(() -> {
+        await().pollInterval(Duration.ofMillis(5)).until(() -> {
             connection.eventLoop().submit(round).await();
             return !connection.isActive();
         });
@@ -300,7 +304,7 @@ final class QuicTest {
         proxy.start(spec());
         QuicChannel connection = client().connection();
 
-        await().atMost(PATIENCE).pollInterval(Duration.ofMillis(10)).until(() -> {
+        await().pollInterval(Duration.ofMillis(10)).until(() -> {
             var opened =
                     connection.createStream(QuicStreamType.UNIDIRECTIONAL, null).await();
             if (opened.isSuccess()) {
@@ -333,7 +337,7 @@ final class QuicTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.FLOODS)
     void anUploadThatWaitsHoldsUpNoOtherRequestAndCountsAsMemory() throws Exception {
         proxy.start(spec());
         QuicPeer client = client();
@@ -341,14 +345,14 @@ final class QuicTest {
         QuicPeer.Call upload = client.open("POST", HOST, "/wait");
         ChannelFuture sent = upload.send(BodyBytes.of(3, size));
 
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) > H2Limits.STREAM_WINDOW_BYTES);
         assertThat(client.get(HOST, "/").status()).isEqualTo(200);
         assertThat(sent.isDone()).isFalse();
 
         release.complete(null);
         assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(3, size));
-        await().atMost(PATIENCE)
+        await()
                 .until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) < H2Limits.STREAM_WINDOW_BYTES);
     }
 
@@ -373,7 +377,7 @@ final class QuicTest {
             long before = counters().bytesIn();
             // Large enough for quiche to repeat its challenge if the client pauses.
             lasting.send(new byte[1_000]);
-            await().atMost(PATIENCE).until(() -> counters().bytesIn() > before);
+            await().until(() -> counters().bytesIn() > before);
         }
 
         assertThat(lasting.end().text()).isEqualTo(BodyBytes.digest(new byte[12_000]));
@@ -393,7 +397,7 @@ final class QuicTest {
         upload.send(BodyBytes.of(4, LARGE));
 
         assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(4, LARGE));
-        await().atMost(PATIENCE).until(() -> !client.goAways().isEmpty());
+        await().until(() -> !client.goAways().isEmpty());
     }
 
     @Test
@@ -407,13 +411,13 @@ final class QuicTest {
         // This key share needs a second datagram.
         client(path.address(), "X25519MLKEM768");
 
-        await().atMost(PATIENCE).until(() -> counters().dropped(DropReason.REFUSED) > 1);
+        await().until(() -> counters().dropped(DropReason.REFUSED) > 1);
         assertThat(path.answers()).isEmpty();
     }
 
     @Test
     void underAFloodOfFirstPacketsClientsProveTheirAddress() throws Exception {
-        proxy.loops(1).start(spec().clientHeader(Duration.ofMinutes(5)));
+        proxy.loops(1).start(spec().clientHeader(NEVER));
         for (int i = 0; i < 24; i++) {
             DatagramPath path = path();
             DatagramSocket forged = path.sender("127.0.0.9", false);
@@ -461,7 +465,6 @@ final class QuicTest {
                 int expected = i;
                 await().pollDelay(Duration.ZERO)
                         .pollInterval(Duration.ofMillis(2))
-                        .atMost(PATIENCE)
                         .until(() -> counters().dropped(DropReason.MALFORMED)
                                         + counters().dropped(DropReason.NO_CONNECTION)
                                 >= expected - expected / 4);
@@ -470,12 +473,12 @@ final class QuicTest {
 
         assertThat(counters().dropped(DropReason.MALFORMED)).isGreaterThan(50);
         assertThat(client.get(HOST, "/").status()).isEqualTo(200);
-        await().atMost(PATIENCE).until(() -> counters().connections() == 1);
+        await().until(() -> counters().connections() == 1);
     }
 
     @Test
     void aStopAsksTheClientToLeaveWhileItWaitsForAResponse() throws Exception {
-        proxy.drainPatience(Duration.ofMinutes(2)).start(spec());
+        proxy.drainPatience(NEVER).start(spec());
         QuicPeer client = client();
         QuicPeer.Call call = client.get(HOST, "/wait");
         awaitActive(1);
@@ -484,7 +487,6 @@ final class QuicTest {
                 CompletableFuture.supplyAsync(() -> proxy.server().drain(PATIENCE, false));
 
         await().during(Duration.ofSeconds(1))
-                .atMost(PATIENCE)
                 .until(() -> client.goAways().isEmpty());
         release.complete(null);
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
@@ -504,7 +506,7 @@ final class QuicTest {
             proxy.server().close();
             return drained;
         });
-        await().atMost(PATIENCE).until(() -> client.goAways().size() == 2);
+        await().until(() -> client.goAways().size() == 2);
         AtomicInteger lost = new AtomicInteger();
         path.loseAnswers(() -> lost.incrementAndGet() <= 3);
 
@@ -526,7 +528,7 @@ final class QuicTest {
         assertThatThrownBy(client.open("GET", HOST, "/")::body).hasCauseInstanceOf(QuicStreamResetException.class);
         proxy.swap(spec().clientIdle(Duration.ofMillis(500)));
 
-        assertThat(client.connection().closeFuture().await(PATIENCE.toMillis())).isTrue();
+        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
         assertThat(client.goAways()).isNotEmpty();
     }
 
@@ -538,10 +540,18 @@ final class QuicTest {
 
         proxy.server().ban(InetAddress::isLoopbackAddress, 0);
 
-        assertThat(client.connection().closeFuture().await(PATIENCE.toMillis())).isTrue();
+        assertThat(client.connection().closeFuture().await(PATIENCE_MILLIS)).isTrue();
         long refused = counters().dropped(DropReason.REFUSED);
         client();
-        await().atMost(PATIENCE).until(() -> counters().dropped(DropReason.REFUSED) > refused);
+        await().until(() -> counters().dropped(DropReason.REFUSED) > refused);
+    }
+
+    /** A connection whose packets are merely dropped also ends, but only after a minute of silence. */
+    @Test
+    @Tag(Part.TIMING)
+    @Timeout(30)
+    void aBanEndsConnectionsBeforeTheyTimeOut() throws Exception {
+        aBanEndsConnectionsAndRefusesNewOnes();
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.scrimplb.proxy.telemetry.AccessLog;
 import io.scrimplb.proxy.telemetry.AccessRecord;
 import io.scrimplb.proxy.telemetry.RequestSeverity;
@@ -46,9 +48,9 @@ final class RecordingAccessLog implements AccessLog {
         return applications;
     }
 
-    /** The next record. Fails after ten seconds. */
+    /** The next record. Fails after {@code PATIENCE}. */
     AccessRecord next() throws InterruptedException {
-        AccessRecord next = records.poll(10, TimeUnit.SECONDS);
+        AccessRecord next = records.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         if (next == null) {
             throw new AssertionError("no access record was written");
         }

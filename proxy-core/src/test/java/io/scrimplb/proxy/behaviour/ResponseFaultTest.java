@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.testing.CapturedLog;
-import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -15,8 +14,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The log tells whoever runs an application why its responses are refused. */
 final class ResponseFaultTest {
-    private static final Duration SOON = Duration.ofSeconds(10);
-
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
 
@@ -70,7 +67,7 @@ final class ResponseFaultTest {
         assertThat(proxy.client().get("a.test", "/head").status()).isEqualTo(502);
         assertThat(proxy.client().get("a.test", "/body").complete()).isFalse();
 
-        await().atMost(SOON).until(() -> faults().size() == 2);
+        await().until(() -> faults().size() == 2);
         assertThat(faults().get(0)).contains("\"Transfer-Encoding: gzip\\r\\n\"");
         assertThat(faults().get(1)).contains("a chunk size is not valid", "0x2\\r\\n\"");
     }

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.partners.ClosingEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
@@ -9,10 +10,12 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.partners.ResettingEndpoint;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.partners.StallingEndpoint;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -192,10 +195,12 @@ class RetryTest {
 
         assertThat(response.status()).isEqualTo(504);
         assertThat(response.head().value("X-Scrimp-Error")).isEqualTo("upstream-timeout");
+        await().until(() -> stalling.requests() > 0);
         assertThat(stalling.requests()).isEqualTo(1);
     }
 
     @Test
+    @Tag(Part.TIMING)
     void theTimeToTheFirstByteBeginsWithTheEndOfTheRequest() throws Exception {
         proxy.start(SpecBuilder.webTo(good.address()).firstByte(Duration.ofMillis(500)));
         RawClient client = proxy.client();

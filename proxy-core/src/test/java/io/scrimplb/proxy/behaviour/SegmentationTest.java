@@ -8,12 +8,13 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** TCP may split bytes anywhere. The split must not matter, and an early end is an error. */
@@ -33,7 +34,7 @@ class SegmentationTest {
     final ProxyFixture proxy = new ProxyFixture();
 
     @EveryTransport
-    @Slow
+    @Tag(Part.SCENARIOS)
     void requestsMayBeCutAnywhere(Transport transport) throws Exception {
         RecordingEndpoint endpoint = proxy.with(RecordingEndpoint.start());
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
@@ -79,7 +80,7 @@ class SegmentationTest {
     }
 
     @EveryTransport
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aResponseThatEndsAnywhereBeforeItsEndIsNeverTakenForWhole(Transport transport) throws Exception {
         AtomicInteger end = new AtomicInteger();
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
@@ -137,7 +138,7 @@ class SegmentationTest {
 
     /** Waits until the endpoint has written everything, or the proxy has stopped reading. */
     private static void awaitStalled(HttpEndpoint endpoint) {
-        await().pollDelay(Duration.ofMillis(300)).atMost(Duration.ofSeconds(10)).until(() -> endpoint.requests() > 0);
+        await().pollDelay(Duration.ofMillis(300)).until(() -> endpoint.requests() > 0);
     }
 
     @EveryTransport

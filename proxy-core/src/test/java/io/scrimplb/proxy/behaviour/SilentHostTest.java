@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -50,7 +52,7 @@ class SilentHostTest {
     private boolean accepts(InetSocketAddress endpoint) throws Exception {
         CompletableFuture<Boolean> accepted = new CompletableFuture<>();
         proxy.server().reach(endpoint, Duration.ofSeconds(2), accepted::complete);
-        return accepted.get(10, TimeUnit.SECONDS);
+        return accepted.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private SpecBuilder among(boolean suspected) {
@@ -99,13 +101,13 @@ class SilentHostTest {
         proxy.start(SpecBuilder.webTo(address));
         SilentAddress silent = proxy.with(SilentAddress.of(host));
         CompletableFuture<Boolean> earlier = new CompletableFuture<>();
-        proxy.server().reach(address, Duration.ofMinutes(1), earlier::complete);
+        proxy.server().reach(address, NEVER, earlier::complete);
         // Probes connect in their order, so the first packet of the earlier one is lost by now.
         assertThat(accepts(address)).isFalse();
 
         silent.answerAgain();
         CompletableFuture<Boolean> earlierByThen = new CompletableFuture<>();
-        proxy.server().reach(address, Duration.ofMinutes(1), passed -> earlierByThen.complete(earlier.getNow(false)));
+        proxy.server().reach(address, NEVER, passed -> earlierByThen.complete(earlier.getNow(false)));
 
         assertThat(earlierByThen.get()).isTrue();
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChallengeSpec;
@@ -30,15 +32,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.OptionalInt;
 
-/** Builds specs with listeners on loopback and port 0. Timeouts are long unless a test changes them. */
+/** Builds specs with listeners on loopback and port 0. No timeout expires unless a test sets it. */
 final class SpecBuilder {
     static final String WEB = "web";
     static final int DEFAULT_WEIGHT = 100;
 
     /** Requests to an application without an endpoint get 503 at once. */
     static final QueueSpec NO_WAITING = new QueueSpec(Integer.MAX_VALUE, 0, Duration.ZERO);
-
-    private static final Duration LONG = Duration.ofSeconds(30);
 
     private final List<ListenerSpec> listeners = new ArrayList<>();
     private final List<RouteSpec> routes = new ArrayList<>();
@@ -47,11 +47,11 @@ final class SpecBuilder {
     private TlsSpec tls = TlsSpec.NONE;
     private long revision = 1;
     private LimitSpec limits = LimitSpec.defaults();
-    private Duration clientHeader = LONG;
-    private Duration clientIdle = LONG;
-    private Duration connect = Duration.ofSeconds(5);
-    private Duration firstByte = LONG;
-    private Duration tunnelIdle = LONG;
+    private Duration clientHeader = NEVER;
+    private Duration clientIdle = NEVER;
+    private Duration connect = NEVER;
+    private Duration firstByte = NEVER;
+    private Duration tunnelIdle = NEVER;
 
     /** An empty spec. */
     static SpecBuilder bare() {
@@ -260,7 +260,7 @@ final class SpecBuilder {
     }
 
     ProxySpec build() {
-        TimeoutSpec timeouts = new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, LONG);
+        TimeoutSpec timeouts = new TimeoutSpec(clientHeader, clientIdle, connect, firstByte, tunnelIdle, NEVER);
         return new ProxySpec(revision, listeners, routes, upstreams, tls, limits, timeouts, trusted);
     }
 

@@ -24,7 +24,7 @@ import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -41,6 +41,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -337,7 +338,7 @@ class StagesAndRespondersTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aSlowClientSlowsTheEndpointDownThroughAStage() throws Exception {
         AtomicLong sent = new AtomicLong();
         ReceivedBody body = download(forwarding(
@@ -474,7 +475,7 @@ class StagesAndRespondersTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aClientThatDoesNotReadStopsTheResponderAndSoItsOwnUpload() throws Exception {
         RawClient client = responding(call -> {
             call.sendHead(200, List.of(), HUGE);

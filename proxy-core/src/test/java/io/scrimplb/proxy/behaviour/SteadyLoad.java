@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import java.io.IOException;
@@ -46,7 +48,7 @@ final class SteadyLoad implements AutoCloseable {
 
     /** Waits for this many more responses. */
     void awaitProgress(int requests) throws InterruptedException {
-        if (!progress.tryAcquire(requests, 10, TimeUnit.SECONDS)) {
+        if (!progress.tryAcquire(requests, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
             throw new AssertionError("the load stands still; failures so far: " + failures);
         }
     }
@@ -59,7 +61,7 @@ final class SteadyLoad implements AutoCloseable {
     List<String> stop() throws InterruptedException {
         stopping = true;
         for (Thread thread : threads) {
-            thread.join(15_000);
+            thread.join(PATIENCE_MILLIS);
         }
         return List.copyOf(failures);
     }

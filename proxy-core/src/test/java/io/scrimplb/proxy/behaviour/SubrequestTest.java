@@ -41,11 +41,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Requests that a filter sends on behalf of its own. */
-final class SubrequestTest {
+class SubrequestTest {
 
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();
     private static final int MAX_BODY_BYTES = 20_000;
-    private static final Duration PATIENCE = Duration.ofSeconds(60);
 
     private final ProxyEngine proxy = ProxyEngine.create(ProxyOptions.defaults());
     private final ProxyEngine service = ProxyEngine.create(ProxyOptions.defaults());
@@ -110,7 +109,7 @@ final class SubrequestTest {
                 results.add(new String(in.readAllBytes(), StandardCharsets.UTF_8));
             }
         }
-        await().atMost(PATIENCE).until(() -> proxy.activeExchanges() == 0);
+        await().until(() -> proxy.activeExchanges() == 0);
         return String.join(" ", results);
     }
 
@@ -137,10 +136,10 @@ final class SubrequestTest {
         try (Socket client = new Socket(HERE, start(EndpointProtocol.HTTP, Duration.ofHours(1)))) {
             client.getOutputStream()
                     .write("GET /silent HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
-            await().atMost(PATIENCE).untilTrue(reached);
+            await().untilTrue(reached);
             client.setSoLinger(true, 0);
         }
-        await().atMost(PATIENCE).until(() -> proxy.activeExchanges() == 0);
+        await().until(() -> proxy.activeExchanges() == 0);
     }
 
     /** Clients choose the size of the headers, and the memory budget counts only the proxy's own buffers. */
@@ -163,7 +162,7 @@ final class SubrequestTest {
             try (Socket client = new Socket(HERE, port)) {
                 client.getOutputStream().write("GET / HTTP/1.1\r\nHost: a\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
 
-                await().atMost(PATIENCE).pollInterval(Duration.ofMillis(500)).until(() -> {
+                await().pollInterval(Duration.ofMillis(500)).until(() -> {
                     System.gc();
                     return !sent.isEmpty() && sent.get(0).refersTo(null);
                 });

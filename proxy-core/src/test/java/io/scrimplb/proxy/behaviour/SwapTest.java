@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
@@ -10,7 +11,6 @@ import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.partners.WebSocketClient;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -25,7 +25,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * Replaces the routing table hundreds of times while requests, WebSockets, a TCP session and a slow download are running.
  * Endpoints join and leave, and routes and listeners change. Nothing may fail or close, and all bytes must arrive.
  */
-@Slow
 class SwapTest {
     private static final int SWAPS = TestSize.of(200, 1000);
     private static final int WEB_SOCKETS = 100;
@@ -136,7 +135,7 @@ class SwapTest {
         }
         List<WebSocketClient> sockets = new ArrayList<>();
         for (CompletableFuture<WebSocketClient> socket : opening) {
-            sockets.add(proxy.with(socket.get(20, TimeUnit.SECONDS)));
+            sockets.add(proxy.with(socket.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)));
         }
         return sockets;
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,8 +14,8 @@ import io.scrimplb.proxy.partners.TcpEchoEndpoint;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.telemetry.AccessRecord;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,12 +26,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Raw TCP sessions. All bytes arrive, and each direction ends separately. */
 class TcpTest {
-    private static final Duration SOON = Duration.ofSeconds(8);
     private static final long SEED = 11;
 
     @RegisterExtension
@@ -118,7 +120,7 @@ class TcpTest {
         assertThat(client.untilClosed()).isEqualTo("bye");
         client.send("still here").halfClose();
 
-        assertThat(heard.get(8, TimeUnit.SECONDS)).isEqualTo("still here");
+        assertThat(heard.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo("still here");
         proxy.awaitNothingInFlight();
     }
 
@@ -166,7 +168,7 @@ class TcpTest {
             }
         });
 
-        assertThat(received).isEqualTo(sent.get(30, TimeUnit.SECONDS)).isEqualTo(BodyBytes.digest(SEED, size));
+        assertThat(received).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(BodyBytes.digest(SEED, size));
     }
 
     @EveryTransport
@@ -178,7 +180,7 @@ class TcpTest {
         CompletableFuture<RawClient> sent = CompletableFuture.supplyAsync(() -> client.sendAsFarAsTaken(bulk));
 
         assertThat(client.exactly(bulk.length)).isEqualTo(bulk);
-        sent.get(8, TimeUnit.SECONDS).send("bye").halfClose();
+        sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).send("bye").halfClose();
         assertThat(client.untilClosed()).isEqualTo("bye");
 
         AccessRecord line = log.next();
@@ -196,7 +198,7 @@ class TcpTest {
     }
 
     @EveryTransport
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aClientThatStopsReadingStopsTheEndpoint(Transport transport) throws Exception {
         long size = 64L << 20;
         AtomicLong written = new AtomicLong();
@@ -214,7 +216,7 @@ class TcpTest {
     }
 
     @EveryTransport
-    @Slow
+    @Tag(Part.SCENARIOS)
     void anEndpointThatStopsReadingStopsTheClient(Transport transport) throws Exception {
         long size = 64L << 20;
         CountDownLatch read = new CountDownLatch(1);
@@ -222,7 +224,7 @@ class TcpTest {
         AcceptingSocket stopping =
                 proxy.with(AcceptingSocket.start("stopping", BodyBytes.SMALL_SOCKET_BUFFER, (socket, number) -> {
                     try {
-                        assertThat(read.await(30, TimeUnit.SECONDS)).isTrue();
+                        assertThat(read.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
                     } catch (InterruptedException e) {
                         throw new IOException(e);
                     }
@@ -243,7 +245,7 @@ class TcpTest {
 
         assertThat(Plateau.of(written)).isLessThan(Plateau.UPLOAD_HELD_AT_MOST);
         read.countDown();
-        assertThat(received.get(30, TimeUnit.SECONDS)).isEqualTo(sent.get(30, TimeUnit.SECONDS));
+        assertThat(received.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
     }
 
     @Test
@@ -273,14 +275,14 @@ class TcpTest {
         RefusingAddress refusing = proxy.with(RefusingAddress.open());
         proxy.start(SpecBuilder.tcpTo(refusing.address()));
 
-        assertThat(connect().closedWithin(SOON)).isTrue();
+        assertThat(connect().closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
     void withoutEndpointsTheConnectionIsClosed() throws Exception {
         proxy.start(SpecBuilder.tcpTo().queue(SpecBuilder.NO_WAITING));
 
-        assertThat(connect().closedWithin(SOON)).isTrue();
+        assertThat(connect().closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
@@ -305,7 +307,7 @@ class TcpTest {
 
         client.reset();
 
-        await().atMost(SOON).until(() -> echo.open() == 0);
+        await().until(() -> echo.open() == 0);
     }
 
     @Test
@@ -316,7 +318,7 @@ class TcpTest {
 
         echo.close();
 
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
@@ -339,12 +341,13 @@ class TcpTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aSessionWithoutAByteEitherWayEnds() throws Exception {
         proxy.start(SpecBuilder.tcpTo(echo.address()).tunnelIdle(Duration.ofMillis(500)));
         RawClient client = connect().send("x");
         assertThat(client.exactText(1)).isEqualTo("x");
 
-        assertThat(client.closedWithin(SOON)).isTrue();
-        await().atMost(SOON).until(() -> echo.open() == 0);
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        await().until(() -> echo.open() == 0);
     }
 }

@@ -18,7 +18,6 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.StatusClass;
 import io.scrimplb.proxy.telemetry.TrafficCounters;
 import io.scrimplb.testing.RefusingAddress;
-import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
@@ -174,7 +173,7 @@ class TelemetryTest {
 
         proxy.client().head("GET / HTTP/1.1", "Host: a.test").responseHead();
 
-        await().atMost(Duration.ofSeconds(30)).until(() -> application("app").bytesOut() > 5_000);
+        await().until(() -> application("app").bytesOut() > 5_000);
         assertThat(application("app").requests()).isEqualTo(1);
         assertThat(requests("app").requests()).as("ended").isZero();
     }

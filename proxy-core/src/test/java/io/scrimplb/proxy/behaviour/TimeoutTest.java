@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,16 +10,17 @@ import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Clients that hold a connection without using it, such as slowloris. */
 class TimeoutTest {
     private static final Duration SHORT = Duration.ofMillis(500);
-    private static final Duration SOON = Duration.ofSeconds(20);
 
     /** The limit for a head where a test needs a response. */
     Duration forHead = SHORT;
@@ -47,7 +49,7 @@ class TimeoutTest {
 
         assertThat(response.status()).isEqualTo(408);
         assertThat(response.head().value("X-Scrimp-Error")).isEqualTo("header-timeout");
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
         assertThat(endpoint.bytesReceived()).isZero();
     }
 
@@ -58,7 +60,7 @@ class TimeoutTest {
         client.send("GET / HTTP/1.1\r\nHost: a.test\r\nX-Slow: ");
         AtomicBoolean closed = new AtomicBoolean();
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
+        await().pollInterval(Duration.ofMillis(100)).untilAsserted(() -> {
             try {
                 client.send("x");
             } catch (IOException ended) {
@@ -70,6 +72,7 @@ class TimeoutTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aClientWithAClosedWindowTimesOutWhateverItSends() throws Exception {
         HttpEndpoint early = proxy.with(HttpEndpoint.start(exchange -> {
             exchange.raw("HTTP/1.1 200 OK\r\nContent-Length: 100\r\n\r\npart");
@@ -81,7 +84,7 @@ class TimeoutTest {
         int stream = client.begin("PUT", "a.test", "/");
         client.next(H2Frame.HEADERS, stream);
 
-        await().atMost(SOON).pollInterval(Duration.ofMillis(50)).until(() -> {
+        await().pollInterval(Duration.ofMillis(50)).until(() -> {
             client.sendAsFarAsTaken(H2Frame.data(stream, false, "x"));
             return proxy.server().activeExchanges() == 0;
         });
@@ -107,16 +110,17 @@ class TimeoutTest {
     void aConnectionOnWhichNothingIsSentIsClosedQuietly() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address()).clientIdle(SHORT).clientHeader(SHORT));
 
-        assertThat(proxy.client().closedWithin(SOON)).isTrue();
+        assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
     void anIdleConnectionIsClosedQuietly() throws Exception {
-        startWarm(SpecBuilder.webTo(endpoint.address()).clientIdle(SHORT));
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient client = proxy.client();
 
         assertThat(client.get("a.test", "/").status()).isEqualTo(200);
-        assertThat(client.closedWithin(SOON)).isTrue();
+        proxy.swap(SpecBuilder.webTo(endpoint.address()).clientIdle(SHORT));
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
@@ -131,10 +135,11 @@ class TimeoutTest {
             assertThat(seen).startsWith("HTTP/1.1 408 ").contains("client-timeout");
         }
         assertThat(endpoint.requests()).isEmpty();
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aRequestThatWaitsForItsEndpointIsNotIdle() throws Exception {
         io.scrimplb.proxy.partners.HttpEndpoint slow =
                 proxy.with(io.scrimplb.proxy.partners.HttpEndpoint.start(exchange -> {

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.ProxyOptions.Transport;
@@ -74,7 +75,7 @@ class TlsPassthroughTest {
             });
             byte[] received = client.exactly(BYTES);
 
-            assertThat(BodyBytes.digest(new ByteArrayInputStream(received))).isEqualTo(sent.get(30, TimeUnit.SECONDS));
+            assertThat(BodyBytes.digest(new ByteArrayInputStream(received))).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         }
         proxy.awaitNothingInFlight();
     }

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -217,8 +219,8 @@ final class TlsTest {
             for (byte one : begin) {
                 trickling.send(new byte[] {one});
             }
-            assertThat(silent.closedWithin(Duration.ofSeconds(5))).isTrue();
-            assertThat(trickling.closedWithin(Duration.ofSeconds(5))).isTrue();
+            assertThat(silent.closedWithin(PATIENCE)).isTrue();
+            assertThat(trickling.closedWithin(PATIENCE)).isTrue();
         }
         awaitResult(HandshakeResult.TIMEOUT, 2);
     }
@@ -231,7 +233,7 @@ final class TlsTest {
         try (RawClient client = RawClient.connect(address)) {
             assertThat(client.silentFor(Duration.ofMillis(1200))).isTrue();
             client.send("PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n");
-            assertThat(client.closedWithin(Duration.ofSeconds(5))).isTrue();
+            assertThat(client.closedWithin(PATIENCE)).isTrue();
         }
         awaitResult(HandshakeResult.TIMEOUT, 1);
     }
@@ -242,8 +244,8 @@ final class TlsTest {
         RawClient silent = proxy.with(RawClient.connect(address));
         await().until(() -> counters().connections() == 1);
 
-        assertThat(proxy.server().drain(Duration.ofSeconds(5), true)).isTrue();
-        assertThat(silent.closedWithin(Duration.ofSeconds(5))).isTrue();
+        assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
+        assertThat(silent.closedWithin(PATIENCE)).isTrue();
     }
 
     @EveryEngine
@@ -318,7 +320,7 @@ final class TlsTest {
             }
             stop.set(true);
             for (Future<?> client : clients) {
-                client.get(20, TimeUnit.SECONDS);
+                client.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             }
         } finally {
             stop.set(true);

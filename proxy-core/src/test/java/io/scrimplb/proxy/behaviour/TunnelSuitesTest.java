@@ -1,7 +1,8 @@
 package io.scrimplb.proxy.behaviour;
 
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import org.junit.jupiter.api.Nested;
+import org.junit.jupiter.api.Tag;
 
 /** Runs behaviour tests with all endpoints behind a tunnel. */
 class TunnelSuitesTest {
@@ -13,7 +14,7 @@ class TunnelSuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.TIMING)
     class Grpc extends GrpcTest {
         {
             proxy.throughTunnel();
@@ -28,7 +29,7 @@ class TunnelSuitesTest {
     }
 
     @Nested
-    @Slow
+    @Tag(Part.SCENARIOS)
     class EarlyAnswers extends EarlyAnswerTest {
         {
             proxy.throughTunnel();

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -23,7 +25,7 @@ import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
@@ -38,13 +40,12 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Endpoints behind a tunnel. {@link TunnelSuitesTest} has the protocols. */
 final class TunnelTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture().loops(2);
 
@@ -84,7 +85,7 @@ final class TunnelTest {
         RawClient client = proxy.client();
         Set<String> answers = new HashSet<>();
 
-        await().atMost(PATIENCE).pollInSameThread().until(() -> {
+        await().pollInSameThread().until(() -> {
             answers.add(client.get("a.test", "/").text());
             return answers.size() > 1;
         });
@@ -148,9 +149,9 @@ final class TunnelTest {
 
     @Test
     void aRequestWaitsForATunnelThatIsNotThereYet() throws Exception {
-        proxy.swap(SpecBuilder.webTo(named("home")).connect(PATIENCE));
+        proxy.swap(SpecBuilder.webTo(named("home")));
         RawClient client = proxy.client().head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 0");
-        await().atMost(PATIENCE).until(() -> proxy.server().activeExchanges() == 1);
+        await().until(() -> proxy.server().activeExchanges() == 1);
 
         tunnel.startBackend();
 
@@ -159,10 +160,11 @@ final class TunnelTest {
 
     /** Also at a load balancer that has just started, and has never had a connection to the endpoint. */
     @Test
+    @Tag(Part.TIMING)
     void aRequestThatHasWaitedInVainForTheTunnelWaitsInTheQueue() throws Exception {
         proxy.swap(SpecBuilder.webTo(named("home"))
                 .connect(Duration.ofMillis(100))
-                .queue(new QueueSpec(Integer.MAX_VALUE, 1, PATIENCE)));
+                .queue(new QueueSpec(Integer.MAX_VALUE, 1, NEVER)));
         RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
         assertThat(client.silentFor(Duration.ofSeconds(1))).isTrue();
 
@@ -190,15 +192,14 @@ final class TunnelTest {
                     } else {
                         exchange.send(200, "home");
                     }
-                }))
-                .connect(PATIENCE));
+                })));
         RawClient client = proxy.client().head("GET /endless HTTP/1.1", "Host: a.test");
         MessageHead head = client.responseHead();
 
         tunnel.cut();
 
         assertThatThrownBy(() -> client.body("GET", head).readAllBytes()).isInstanceOf(IOException.class);
-        await().atMost(PATIENCE)
+        await()
                 .pollInSameThread()
                 .until(() -> proxy.client().get("a.test", "/").text().equals("home"));
     }
@@ -219,9 +220,9 @@ final class TunnelTest {
         }));
         tunnel.startBackend(Long.MAX_VALUE, nat.address());
         InetSocketAddress home = named("home");
-        proxy.swap(SpecBuilder.webTo(home).connect(PATIENCE));
+        proxy.swap(SpecBuilder.webTo(home));
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("home");
-        await().atMost(PATIENCE).until(() -> tunnel.ready() == 3);
+        await().until(() -> tunnel.ready() == 3);
 
         int old = relayed.get();
         forgottenBelow.set(old);
@@ -231,7 +232,7 @@ final class TunnelTest {
         assertThat(accepted.get()).as("a connect that began in the silence").isTrue();
 
         // The load balancer closes those that are replaced, so no kept connection leads into one.
-        await().atMost(PATIENCE).until(() -> tunnel.made() >= old + 3 && tunnel.connections() == 3);
+        await().until(() -> tunnel.made() >= old + 3 && tunnel.connections() == 3);
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("home");
     }
 
@@ -274,15 +275,14 @@ final class TunnelTest {
                         answer.join();
                     }
                     exchange.send(200, exchange.target());
-                }))
-                .connect(PATIENCE));
+                })));
         RawClient slow = proxy.client().head("GET /slow HTTP/1.1", "Host: a.test");
         asked.await();
         // Leaves a kept connection, which must not hold the tunnel open.
         assertThat(proxy.client().get("a.test", "/kept").status()).isEqualTo(200);
 
         CompletableFuture<Boolean> drained = CompletableFuture.supplyAsync(() -> first.drain(PATIENCE));
-        await().atMost(PATIENCE).until(() -> proxy.server().tunnels().count() == 0);
+        await().until(() -> proxy.server().tunnels().count() == 0);
         RawClient later = proxy.client().head("GET /later HTTP/1.1", "Host: a.test");
         answer.complete(true);
 
@@ -318,15 +318,15 @@ final class TunnelTest {
         proxy.swap(HealthCheckTest.checked(home, sick.address()));
 
         // Both are checked equally often.
-        await().atMost(PATIENCE).until(() -> sick.requests() > 10);
+        await().until(() -> sick.requests() > 10);
         assertThat(proxy.server().unhealthy()).hasSize(1);
 
         backend();
-        await().atMost(PATIENCE).until(() -> proxy.server().unhealthy().size() == 2);
+        await().until(() -> proxy.server().unhealthy().size() == 2);
     }
 
     @Test
-    @Slow
+    @Tag(Part.TIMING)
     void eightyStalledDownloadsDoNotDelayASmallRequest() throws Exception {
         backend();
         AtomicLong written = new AtomicLong();

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -61,7 +62,6 @@ class UdpTest {
         await(what)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(20))
-                .atMost(Duration.ofSeconds(25))
                 .until(condition);
     }
 
@@ -89,7 +89,7 @@ class UdpTest {
     /** Flows would outlast the check of the fixture. */
     @AfterEach
     void aStopEndsAllFlowsAtOnce() {
-        assertThat(proxy.server().drain(Duration.ofSeconds(20), false)).isTrue();
+        assertThat(proxy.server().drain(PATIENCE, false)).isTrue();
     }
 
     @EveryTransport

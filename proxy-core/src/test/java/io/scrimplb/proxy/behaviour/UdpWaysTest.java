@@ -23,14 +23,14 @@ import io.scrimplb.proxy.tunnel.Destination;
 import io.scrimplb.proxy.tunnel.TestTunnel;
 import io.scrimplb.proxy.tunnel.TunnelAgent;
 import io.scrimplb.proxy.tunnel.TunnelTarget;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +49,7 @@ class UdpWaysTest {
     }
 
     private static InetSocketAddress serve(ProxyEngine engine, SpecBuilder spec) {
-        assertThat(engine.apply(spec.connect(Duration.ofMinutes(1)).build())).isEmpty();
+        assertThat(engine.apply(spec.build())).isEmpty();
         return Objects.requireNonNull(engine.boundListeners().get("udp"));
     }
 
@@ -90,7 +90,7 @@ class UdpWaysTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.FLOODS)
     void aFloodLeavesABackendItsFlowInUseRoomForNewClientsAndStreamsForTcp() throws Exception {
         ProxyEngine engine = engine();
         TestTunnel tunnel = proxy.with(new TestTunnel(engine.tunnels()));

@@ -8,11 +8,13 @@ import io.scrimplb.proxy.partners.MachineDelay;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.SilentAddress;
 import io.scrimplb.proxy.telemetry.ApplicationCounters;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -64,6 +66,7 @@ final class UnreachableEndpointTest {
 
     @ParameterizedTest
     @EnumSource
+    @Tag(Part.TIMING)
     void anAddressThatDoesNotRespondCostsTheFirstRequestAMomentAndLaterOnesNothing(EndpointKind kind) throws Exception {
         InetSocketAddress silent = proxy.with(SilentAddress.open()).address();
         startWarm(kind);
@@ -84,6 +87,7 @@ final class UnreachableEndpointTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void oneOfThreeAddressesThatDoesNotRespondNeverCostsASecond() throws IOException {
         InetSocketAddress silent = proxy.with(SilentAddress.open()).address();
         startWarm(EndpointKind.HTTP);

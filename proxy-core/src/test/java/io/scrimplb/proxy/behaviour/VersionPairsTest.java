@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,7 +16,7 @@ import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.ReceivedBody;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -31,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedClass;
@@ -99,7 +101,7 @@ class VersionPairsTest {
     }
 
     private MessageHead seen() throws InterruptedException {
-        MessageHead head = heads.poll(10, TimeUnit.SECONDS);
+        MessageHead head = heads.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(head).as("the request at the endpoint").isNotNull();
         return head;
     }
@@ -306,7 +308,7 @@ class VersionPairsTest {
         out.finish("X-Sum: 1", "Cookie: a=b");
         RawResponse response = client.response();
 
-        assertThat(trailers.poll(10, TimeUnit.SECONDS))
+        assertThat(trailers.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .containsExactly(pair.client || pair.endpoint ? "x-sum: 1" : "X-Sum: 1");
         assertThat(response.text()).isEqualTo("body");
         assertThat(response.trailers()).containsExactly(pair.client || pair.endpoint ? "x-sum: 2" : "X-Sum: 2");
@@ -340,7 +342,7 @@ class VersionPairsTest {
         assertThat(forged).allSatisfy(name -> assertThat(head.all(name)).isEmpty());
         assertThat(head.all("X_Role")).containsExactly("guest");
         assertThat(head.all("x_own")).containsExactly("1");
-        assertThat(trailers.poll(10, TimeUnit.SECONDS)).containsExactly("x_own: 1");
+        assertThat(trailers.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).containsExactly("x_own: 1");
         assertThat(client.response().trailers()).containsExactly("x_debug: 2");
     }
 
@@ -386,7 +388,7 @@ class VersionPairsTest {
     // ---- Speed
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aClientThatStopsReadingStopsTheEndpoint() throws Exception {
         AtomicLong written = new AtomicLong();
         long size = 20L << 20;
@@ -405,7 +407,7 @@ class VersionPairsTest {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void anEndpointThatStopsReadingStopsTheClient() throws Exception {
         CountDownLatch read = new CountDownLatch(1);
         long size = 64L << 20;
@@ -428,13 +430,13 @@ class VersionPairsTest {
         assertThat(Plateau.of(written)).isLessThan(Plateau.UPLOAD_HELD_AT_MOST);
         read.countDown();
         // The response cannot begin before the upload has ended.
-        String digest = sent.get(30, TimeUnit.SECONDS);
+        String digest = sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         assertThat(client.response().text()).isEqualTo(digest);
     }
 
     private static void pause(CountDownLatch until) throws IOException {
         try {
-            assertThat(until.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(until.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         } catch (InterruptedException e) {
             throw new IOException(e);
         }
@@ -461,7 +463,7 @@ class VersionPairsTest {
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(response.text()).isEqualTo("no");
-        assertThat(ended.await(10, TimeUnit.SECONDS))
+        assertThat(ended.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .as("the endpoint hears that nothing more comes")
                 .isTrue();
     }
@@ -480,15 +482,15 @@ class VersionPairsTest {
         if (pair.client) {
             H2Client cancelling = proxy.with(H2Client.connect(proxy.web()));
             int stream = cancelling.get("a.test", "/");
-            assertThat(asked.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             cancelling.send(H2Frame.reset(stream, H2Frame.CANCEL));
         } else {
             client.head("GET / HTTP/1.1", "Host: a.test");
-            assertThat(asked.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             client.reset();
         }
 
-        assertThat(ended.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(ended.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -508,7 +510,7 @@ class VersionPairsTest {
 
         client.reset();
 
-        assertThat(ended.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(ended.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
     @Test
@@ -556,7 +558,7 @@ class VersionPairsTest {
         RawResponse response = proxy.client().get("a.test", "/");
 
         assertThat(response.status()).isEqualTo(504);
-        assertThat(ended.await(10, TimeUnit.SECONDS)).isTrue();
+        assertThat(ended.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         assertThat(heads).hasSize(1);
     }
 
@@ -576,7 +578,7 @@ class VersionPairsTest {
         swapped.countDown();
 
         assertThat(client.response().text()).isEqualTo("old");
-        await().atMost(Duration.ofSeconds(10))
+        await()
                 .untilAsserted(() ->
                         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("new"));
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -27,7 +28,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** An endpoint whose version waits, beside one of the version that serves. */
 class WaitingVersionTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(80);
 
     @RegisterExtension
     final ProxyFixture proxy = new ProxyFixture();
@@ -67,7 +67,7 @@ class WaitingVersionTest {
         for (RawClient client : clients) {
             client.head("GET / HTTP/1.1", "Host: a.test");
         }
-        await().atMost(PATIENCE).until(() -> condition().waiting() == clients.size());
+        await().until(() -> condition().waiting() == clients.size());
         assertThat(next.connections()).isZero();
         proxy.swap(spec(endpoint(old, "old"), false));
 
@@ -99,7 +99,7 @@ class WaitingVersionTest {
     void aBusyOldVersionDoesNotLetItIn() throws IOException {
         CompletableFuture<Void> ended = new CompletableFuture<>();
         start(proxy.with(HttpEndpoint.start(
-                exchange -> ended.completeOnTimeout(null, 80, TimeUnit.SECONDS).join())));
+                exchange -> ended.completeOnTimeout(null, PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join())));
         try {
             proxy.client().head("GET / HTTP/1.1", "Host: a.test");
 

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,17 +16,18 @@ import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.partners.WebSocketClient;
 import io.scrimplb.proxy.partners.WebSocketEndpoint;
 import io.scrimplb.proxy.partners.WireReader;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.net.http.HttpClient;
 import java.net.http.WebSocket;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The Upgrade of RFC 9110 section 7.8, as WebSocket uses it (RFC 6455). */
 class WebSocketTest {
-    private static final Duration SOON = Duration.ofSeconds(8);
     private static final String HANDSHAKE = "GET /chat HTTP/1.1\r\nHost: a.test\r\nUpgrade: websocket\r\n"
             + "Connection: keep-alive, Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
             + "Sec-WebSocket-Version: 13\r\n\r\n";
@@ -60,7 +62,7 @@ class WebSocketTest {
 
         assertThat(client.exchange(BodyBytes.of(1, 100_000))).hasSize(100_000);
 
-        await().atMost(Duration.ofSeconds(30))
+        await()
                 .untilAsserted(() -> assertThat(proxy.server().traffic().applications())
                         .anySatisfy(usage -> {
                             assertThat(usage.requests()).isEqualTo(1);
@@ -152,7 +154,7 @@ class WebSocketTest {
         client.sendClose(WebSocket.NORMAL_CLOSURE);
 
         assertThat(client.closeCode()).isEqualTo(WebSocket.NORMAL_CLOSURE);
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
         proxy.awaitNothingInFlight();
     }
 
@@ -174,7 +176,7 @@ class WebSocketTest {
 
         client.reset();
 
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        await().until(() -> endpoint.open() == 0);
     }
 
     @Test
@@ -185,7 +187,7 @@ class WebSocketTest {
 
         endpoint.close();
 
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
@@ -263,11 +265,12 @@ class WebSocketTest {
         RawClient client = proxy.client().send(HANDSHAKE);
         assertThat(client.responseHead().status()).isEqualTo(101);
 
-        assertThat(client.closedWithin(SOON)).isTrue();
-        await().atMost(SOON).until(() -> endpoint.open() == 0);
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        await().until(() -> endpoint.open() == 0);
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aSessionIsNotHeldToTheTimeoutsOfRequests() throws Exception {
         proxy.start(SpecBuilder.webTo(endpoint.address())
                 .clientIdle(Duration.ofMillis(500))

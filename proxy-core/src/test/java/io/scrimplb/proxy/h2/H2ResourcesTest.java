@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.transport.EventLoops;
@@ -47,12 +48,12 @@ final class H2ResourcesTest {
                 h2.dirty(failing);
                 h2.dirty(other);
             });
-            assertThat(failing.aborted.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(failing.aborted.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             for (int turn = 0; turn < 3; turn++) {
-                loop.executor().submit(() -> h2.dirty(other)).await(10, TimeUnit.SECONDS);
+                loop.executor().submit(() -> h2.dirty(other)).await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             }
 
-            assertThat(other.flushed.await(10, TimeUnit.SECONDS)).isTrue();
+            assertThat(other.flushed.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             assertThat(failing.flushed.getCount())
                     .as("of four flushes, one came")
                     .isEqualTo(3);

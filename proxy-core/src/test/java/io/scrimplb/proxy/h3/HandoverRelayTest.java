@@ -9,7 +9,6 @@ import io.scrimplb.proxy.transport.SocketApi;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -65,7 +64,7 @@ final class HandoverRelayTest {
         assertThat(forward(third, 9, "unknown")).isFalse();
 
         first.close();
-        await().atMost(Duration.ofSeconds(40)).until(() -> !forward(third, 1, "late"));
+        await().until(() -> !forward(third, 1, "late"));
     }
 
     @Test

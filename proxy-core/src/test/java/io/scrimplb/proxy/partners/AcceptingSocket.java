@@ -24,7 +24,6 @@ public final class AcceptingSocket implements AutoCloseable {
     }
 
     private static final int BACKLOG = 1024;
-    private static final int READ_TIMEOUT_MILLIS = 60_000;
 
     /** Nobody else gets the port while no connections are accepted. */
     private final RefusingAddress reserved;
@@ -118,7 +117,6 @@ public final class AcceptingSocket implements AutoCloseable {
                 if (bufferBytes > 0) {
                     socket.setSendBufferSize(bufferBytes);
                 }
-                socket.setSoTimeout(READ_TIMEOUT_MILLIS);
                 open.add(socket);
                 int number = accepted.incrementAndGet();
                 daemon("connection " + number + " of " + reserved.port(), () -> serve(socket, number));

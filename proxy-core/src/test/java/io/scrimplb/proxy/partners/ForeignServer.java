@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -10,8 +12,6 @@ import java.util.concurrent.locks.LockSupport;
 
 /** Another server, such as nginx, which runs as a separate process until this is closed. */
 public final class ForeignServer implements AutoCloseable {
-    private static final int START_SECONDS = 15;
-
     private final Process process;
 
     private ForeignServer(Process process) {
@@ -37,7 +37,7 @@ public final class ForeignServer implements AutoCloseable {
     }
 
     private void awaitPort(int port, Path log) throws IOException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
         while (true) {
             try (Socket socket = new Socket()) {
                 socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1_000);

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -17,10 +19,9 @@ import java.util.List;
 
 /**
  * An HTTP/2 client that sends exactly the given frames. It only answers SETTINGS and PING by itself, and returns flow-control
- * windows as it reads unless told otherwise. A read fails after ten seconds. Any thread may send, one thread reads.
+ * windows as it reads unless told otherwise. A read fails after {@code PATIENCE}. Any thread may send, one thread reads.
  */
 public final class H2Client implements AutoCloseable {
-    private static final int READ_TIMEOUT_MILLIS = 10_000;
     private static final byte[] PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII);
 
     /**
@@ -85,9 +86,9 @@ public final class H2Client implements AutoCloseable {
             if (receiveBufferBytes > 0) {
                 socket.setReceiveBufferSize(receiveBufferBytes);
             }
-            socket.connect(address, READ_TIMEOUT_MILLIS);
+            socket.connect(address, PATIENCE_MILLIS);
             socket.setTcpNoDelay(true);
-            socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+            socket.setSoTimeout(PATIENCE_MILLIS);
             return new H2Client(socket);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -321,7 +322,7 @@ public final class H2Client implements AutoCloseable {
         } catch (SocketTimeoutException silent) {
             return true;
         } finally {
-            socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+            socket.setSoTimeout(PATIENCE_MILLIS);
         }
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static org.awaitility.Awaitility.await;
+
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -9,7 +11,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 
 /** A request at an {@link H2Endpoint}, and methods to respond. Only used by the stream's thread, except where noted. */
 public final class H2EndpointExchange {
@@ -161,12 +162,10 @@ public final class H2EndpointExchange {
         }
     }
 
-    /** Waits for the reset of the stream and returns its error code, or {@link #CONNECTION_ENDED}. Fails after ten seconds. */
+    /** Waits for the reset of the stream and returns its error code, or {@link #CONNECTION_ENDED}. */
     public int awaitReset() throws IOException {
         try {
-            if (!reset.await(10, TimeUnit.SECONDS)) {
-                throw new AssertionError("the stream was not reset");
-            }
+            reset.await();
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

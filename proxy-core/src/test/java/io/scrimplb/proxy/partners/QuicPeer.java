@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -48,8 +50,6 @@ import org.awaitility.Awaitility;
 
 /** One HTTP/3 connection of a client that can also misbehave. */
 public final class QuicPeer implements AutoCloseable {
-    private static final long PATIENCE_SECONDS = 30;
-
     private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private final List<Long> goAways = new CopyOnWriteArrayList<>();
     private final Channel socket;
@@ -101,11 +101,11 @@ public final class QuicPeer implements AutoCloseable {
 
     /** Whether the handshake succeeds. */
     public boolean connects() throws InterruptedException {
-        return connecting.await(PATIENCE_SECONDS, TimeUnit.SECONDS) && connecting.isSuccess();
+        return connecting.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS) && connecting.isSuccess();
     }
 
     public QuicChannel connection() throws Exception {
-        return connecting.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        return connecting.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Whether the proxy's QUIC library has closed the connection with PROTOCOL_VIOLATION. */
@@ -133,7 +133,7 @@ public final class QuicPeer implements AutoCloseable {
             head.add(fields[i], fields[i + 1]);
         }
         Call call = new Call();
-        call.stream = Http3.newRequestStream(connection(), call).get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+        call.stream = Http3.newRequestStream(connection(), call).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         call.written = call.stream.writeAndFlush(new DefaultHttp3HeadersFrame(head));
         return call;
     }
@@ -149,7 +149,6 @@ public final class QuicPeer implements AutoCloseable {
         Awaitility.await()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(5))
-                .atMost(PATIENCE_SECONDS, TimeUnit.SECONDS)
                 .until(() -> connection.peerAllowedStreams(QuicStreamType.BIDIRECTIONAL) > 0 || !connection.isActive());
         return this;
     }
@@ -203,7 +202,7 @@ public final class QuicPeer implements AutoCloseable {
         }
 
         public Http3Headers head() throws Exception {
-            return head.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            return head.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         }
 
         public int status() throws Exception {
@@ -212,7 +211,7 @@ public final class QuicPeer implements AutoCloseable {
 
         /** @throws java.util.concurrent.ExecutionException if the stream is reset */
         public byte[] body() throws Exception {
-            return body.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+            return body.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         }
 
         public String text() throws Exception {

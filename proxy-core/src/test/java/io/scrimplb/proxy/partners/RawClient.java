@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -19,10 +21,8 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.SSLSocket;
 
-/** A client that sends exactly the given bytes and reads responses strictly. A read fails after ten seconds. */
+/** A client that sends exactly the given bytes and reads responses strictly. A read fails after {@code PATIENCE}. */
 public final class RawClient implements AutoCloseable {
-    private static final int READ_TIMEOUT_MILLIS = 10_000;
-
     private final Socket socket;
     private final OutputStream out;
     private final WireReader reader;
@@ -45,7 +45,7 @@ public final class RawClient implements AutoCloseable {
                 socket.setReceiveBufferSize(receiveBufferBytes);
                 socket.setSendBufferSize(receiveBufferBytes);
             }
-            socket.connect(address, READ_TIMEOUT_MILLIS);
+            socket.connect(address, PATIENCE_MILLIS);
             return over(TlsAddresses.clientOf(socket, address));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -55,7 +55,7 @@ public final class RawClient implements AutoCloseable {
     /** Uses an open connection. */
     public static RawClient over(Socket connected) throws IOException {
         connected.setTcpNoDelay(true);
-        connected.setSoTimeout(READ_TIMEOUT_MILLIS);
+        connected.setSoTimeout(PATIENCE_MILLIS);
         return new RawClient(connected);
     }
 
@@ -63,7 +63,7 @@ public final class RawClient implements AutoCloseable {
     public static RawClient connect(InetSocketAddress address, SSLContext context, UnaryOperator<SSLParameters> how)
             throws IOException {
         Socket plain = new Socket();
-        plain.connect(address, READ_TIMEOUT_MILLIS);
+        plain.connect(address, PATIENCE_MILLIS);
         return over(plain, context, how);
     }
 
@@ -71,7 +71,7 @@ public final class RawClient implements AutoCloseable {
     public static RawClient over(Socket plain, SSLContext context, UnaryOperator<SSLParameters> how)
             throws IOException {
         plain.setTcpNoDelay(true);
-        plain.setSoTimeout(READ_TIMEOUT_MILLIS);
+        plain.setSoTimeout(PATIENCE_MILLIS);
         SSLSocket socket = (SSLSocket) context.getSocketFactory()
                 .createSocket(plain, plain.getInetAddress().getHostAddress(), plain.getPort(), true);
         try {
@@ -197,7 +197,7 @@ public final class RawClient implements AutoCloseable {
         } catch (SocketTimeoutException | SocketException over) {
             // The client saw what came before.
         } finally {
-            socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+            socket.setSoTimeout(PATIENCE_MILLIS);
         }
         return text.toString();
     }
@@ -212,7 +212,7 @@ public final class RawClient implements AutoCloseable {
         } catch (SocketException reset) {
             return true;
         } finally {
-            socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+            socket.setSoTimeout(PATIENCE_MILLIS);
         }
     }
 
@@ -227,7 +227,7 @@ public final class RawClient implements AutoCloseable {
         } catch (SocketException reset) {
             return false;
         } finally {
-            socket.setSoTimeout(READ_TIMEOUT_MILLIS);
+            socket.setSoTimeout(PATIENCE_MILLIS);
         }
     }
 

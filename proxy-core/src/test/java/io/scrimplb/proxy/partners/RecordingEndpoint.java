@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -91,9 +93,9 @@ public final class RecordingEndpoint implements AutoCloseable {
         return List.copyOf(requests);
     }
 
-    /** The next complete request that was not taken yet. Fails after ten seconds. */
+    /** The next complete request that was not taken yet. Fails after {@code PATIENCE}. */
     public Recorded next() throws InterruptedException {
-        Recorded recorded = arrivals.poll(10, TimeUnit.SECONDS);
+        Recorded recorded = arrivals.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         if (recorded == null) {
             throw new AssertionError("the endpoint got no whole request; raw: <" + raw(accepting.accepted()) + ">");
         }

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.DatagramPacket;
@@ -11,7 +13,6 @@ import java.nio.charset.StandardCharsets;
 
 /** One flow. Texts stand for their bytes. */
 public final class UdpClient implements AutoCloseable {
-    private static final int PATIENCE_MILLIS = 30_000;
     private static final int REPEAT_MILLIS = 100;
 
     /** Not connected, because the JDK would send no empty datagram then. */

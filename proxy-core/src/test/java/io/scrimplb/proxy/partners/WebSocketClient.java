@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.partners;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import java.io.ByteArrayOutputStream;
 import java.net.InetSocketAddress;
 import java.net.URI;
@@ -15,8 +17,6 @@ import org.jspecify.annotations.Nullable;
 
 /** The JDK's WebSocket client with blocking, bounded waits. */
 public final class WebSocketClient implements AutoCloseable {
-    private static final int WAIT_SECONDS = 10;
-
     private final BlockingQueue<String> texts = new LinkedBlockingQueue<>();
     private final BlockingQueue<byte[]> binaries = new LinkedBlockingQueue<>();
     private final CompletableFuture<Integer> closed = new CompletableFuture<>();
@@ -26,7 +26,7 @@ public final class WebSocketClient implements AutoCloseable {
     private WebSocketClient(HttpClient client, InetSocketAddress address, String path) throws Exception {
         URI uri = URI.create("ws://localhost:" + address.getPort() + path);
         this.socket =
-                client.newWebSocketBuilder().buildAsync(uri, new Listener()).get(WAIT_SECONDS, TimeUnit.SECONDS);
+                client.newWebSocketBuilder().buildAsync(uri, new Listener()).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     public static WebSocketClient connect(HttpClient client, InetSocketAddress address, String path) throws Exception {
@@ -35,27 +35,27 @@ public final class WebSocketClient implements AutoCloseable {
 
     /** Sends a text and waits for the next one. */
     public @Nullable String exchange(String text) throws Exception {
-        socket.sendText(text, true).get(WAIT_SECONDS, TimeUnit.SECONDS);
-        return texts.poll(WAIT_SECONDS, TimeUnit.SECONDS);
+        socket.sendText(text, true).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        return texts.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     public byte @Nullable [] exchange(byte[] binary) throws Exception {
-        socket.sendBinary(ByteBuffer.wrap(binary), true).get(WAIT_SECONDS, TimeUnit.SECONDS);
-        return binaries.poll(WAIT_SECONDS, TimeUnit.SECONDS);
+        socket.sendBinary(ByteBuffer.wrap(binary), true).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        return binaries.poll(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     public void send(String text) throws Exception {
-        socket.sendText(text, true).get(WAIT_SECONDS, TimeUnit.SECONDS);
+        socket.sendText(text, true).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Begins the close handshake. */
     public void sendClose(int code) throws Exception {
-        socket.sendClose(code, "").get(WAIT_SECONDS, TimeUnit.SECONDS);
+        socket.sendClose(code, "").get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Waits until the peer has closed, and returns its code. */
     public int closeCode() throws Exception {
-        return closed.get(WAIT_SECONDS, TimeUnit.SECONDS);
+        return closed.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Whether it has neither been closed nor failed. */

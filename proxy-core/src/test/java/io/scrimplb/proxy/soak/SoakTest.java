@@ -3,11 +3,12 @@ package io.scrimplb.proxy.soak;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.ProxyOptions;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A soak of a few seconds, with leak detection for every buffer. {@code bench/soak} runs a long one. */
-@Slow
+@Tag(Part.FLOODS)
 class SoakTest {
     private static final long SEED = 17;
     private static final long REQUESTS = 12_000;

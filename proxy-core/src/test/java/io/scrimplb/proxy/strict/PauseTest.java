@@ -1,7 +1,9 @@
 package io.scrimplb.proxy.strict;
 
+import io.scrimplb.testing.Part;
 import java.time.Duration;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -10,6 +12,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * The connection closes when a client pauses at a point where a careless server would already respond (pause-based desync, Kettle
  * 2022).
  */
+@Tag(Part.TIMING)
 class PauseTest {
     @RegisterExtension
     static final StrictProxy PROXY = StrictProxy.withClientIdle(Duration.ofMillis(300));

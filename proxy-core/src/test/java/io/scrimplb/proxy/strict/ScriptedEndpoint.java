@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.strict;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.proxy.partners.AcceptingSocket;
@@ -25,8 +26,6 @@ final class ScriptedEndpoint implements AutoCloseable {
     static final String CANARY = "/canary";
 
     static final String CANARY_ANSWER = "HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\ncanary";
-
-    private static final Duration SOON = Duration.ofSeconds(10);
 
     /** A connection of the current case. */
     private static final class Connection {
@@ -68,7 +67,7 @@ final class ScriptedEndpoint implements AutoCloseable {
 
     /** Waits until a request's head has arrived. */
     void awaitHead() {
-        await().atMost(SOON)
+        await()
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> {
@@ -127,7 +126,6 @@ final class ScriptedEndpoint implements AutoCloseable {
     /** Waits until the proxy has closed all connections. */
     void awaitAllEnded() {
         await("the proxy to end its connections")
-                .atMost(SOON)
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(1))
                 .until(() -> accepting.open() == 0);
@@ -168,7 +166,7 @@ final class ScriptedEndpoint implements AutoCloseable {
 
     private void reset(Socket socket) throws IOException {
         try {
-            seen.await(SOON.toMillis(), TimeUnit.MILLISECONDS);
+            seen.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             throw new IOException(e);
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.strict;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 /** A proxy with one event loop and one endpoint, shared by all cases of a test class. */
 final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoCloseable {
     private static final String WEB = "web";
+    private static final TimeoutSpec NO_TIMEOUTS = new TimeoutSpec(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
     private static final String CANARY_REQUEST =
             "GET " + ScriptedEndpoint.CANARY + " HTTP/1.1\r\nHost: canary.test\r\nConnection: close\r\n\r\n";
     private static final String CANARY_ARRIVED =
@@ -59,26 +61,25 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
 
     /** With the default limits. */
     static StrictProxy withDefaults() {
-        return new StrictProxy(LimitSpec.defaults(), TimeoutSpec.defaults(), Transport.AUTO);
+        return new StrictProxy(LimitSpec.defaults(), NO_TIMEOUTS, Transport.AUTO);
     }
 
     static StrictProxy withLimits(int headerBytes, int headerCount) {
-        return new StrictProxy(new LimitSpec(headerBytes, headerCount, 1000), TimeoutSpec.defaults(), Transport.AUTO);
+        return new StrictProxy(new LimitSpec(headerBytes, headerCount, 1000), NO_TIMEOUTS, Transport.AUTO);
     }
 
     /** With this timeout for clients that make no progress. */
     static StrictProxy withClientIdle(Duration limit) {
-        TimeoutSpec usual = TimeoutSpec.defaults();
         return new StrictProxy(
                 LimitSpec.defaults(),
-                new TimeoutSpec(limit, limit, usual.connect(), usual.firstByte(), usual.tunnelIdle(), usual.drain()),
+                new TimeoutSpec(limit, limit, NEVER, NEVER, NEVER, NEVER),
                 Transport.AUTO);
     }
 
     /** Starts at once. The caller closes it. */
     static StrictProxy started(Transport transport) {
         ThisMachine.has(transport);
-        StrictProxy proxy = new StrictProxy(LimitSpec.defaults(), TimeoutSpec.defaults(), transport);
+        StrictProxy proxy = new StrictProxy(LimitSpec.defaults(), NO_TIMEOUTS, transport);
         proxy.start();
         return proxy;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.telemetry;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.CyclicBarrier;
@@ -25,7 +26,7 @@ final class StripedCountersTest {
         try {
             Future<?> first = threads.submit(() -> addToAll(rows, 0, start));
             addToAll(rows, 1, start);
-            first.get(30, TimeUnit.SECONDS);
+            first.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } finally {
             threads.shutdownNow();
         }
@@ -37,7 +38,7 @@ final class StripedCountersTest {
     }
 
     private static Void addToAll(StripedCounters[] rows, int loop, CyclicBarrier start) throws Exception {
-        start.await(10, TimeUnit.SECONDS);
+        start.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         for (StripedCounters row : rows) {
             row.add(loop, 2, 1);
         }

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.transport;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -71,7 +72,7 @@ class DatagramSocketsTest {
     /** The address from which the answer comes. */
     private InetAddress answerFrom(String host) throws IOException {
         try (DatagramSocket client = new DatagramSocket(0, InetAddress.getByName("127.0.0.1"))) {
-            client.setSoTimeout(10_000);
+            client.setSoTimeout(PATIENCE_MILLIS);
             client.send(new DatagramPacket(
                     new byte[3], 3, InetAddress.getByName(host), port.address().getPort()));
             DatagramPacket answer = new DatagramPacket(new byte[8], 8);

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.transport;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -10,13 +12,12 @@ import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.ChannelOption;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
@@ -30,13 +31,13 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Which sockets can share a port, and how connections are distributed. */
 class ListeningSocketsTest {
     private static final InetSocketAddress ANY = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-    private static final Duration SOON = Duration.ofSeconds(15);
 
     private final List<AutoCloseable> closing = new ArrayList<>();
     private final Queue<Channel> connections = new ConcurrentLinkedQueue<>();
@@ -105,7 +106,7 @@ class ListeningSocketsTest {
         assertThat(connections).isEmpty();
 
         sockets.accept();
-        await().atMost(SOON).until(() -> connections.size() == 20);
+        await().until(() -> connections.size() == 20);
         sockets.close();
     }
 
@@ -128,7 +129,7 @@ class ListeningSocketsTest {
 
     @ParameterizedTest
     @EnumSource(SocketApi.class)
-    @Slow
+    @Tag(Part.SCENARIOS)
     void ofThoseThatBindAPortAtTheSameTimeAtMostOneGetsIt(SocketApi api) throws Exception {
         int rivals = 4;
         List<EventLoops> all = new ArrayList<>();
@@ -144,7 +145,7 @@ class ListeningSocketsTest {
             List<Callable<ListeningSockets>> attempts = new ArrayList<>();
             for (EventLoops loops : all) {
                 attempts.add(() -> {
-                    start.await(10, TimeUnit.SECONDS);
+                    start.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
                     try {
                         return bind(loops, address);
                     } catch (IOException taken) {
@@ -177,7 +178,7 @@ class ListeningSocketsTest {
         EventLoops loops = loops(api, 2);
         ListeningSockets sockets = bind(loops, ANY);
         connect(sockets.address(), 8);
-        await().atMost(SOON).until(() -> connections.size() == 8);
+        await().until(() -> connections.size() == 8);
         // This side closes first, so its sockets stay in TIME_WAIT. Half of the connections stay open.
         for (int i = 0; i < 4; i++) {
             connections.remove().close().syncUninterruptibly();
@@ -188,7 +189,7 @@ class ListeningSocketsTest {
 
         assertThat(again.count()).isEqualTo(sockets.count());
         connect(again.address(), 1);
-        await().atMost(SOON).until(() -> connections.size() == 5);
+        await().until(() -> connections.size() == 5);
     }
 
     @ParameterizedTest
@@ -207,14 +208,14 @@ class ListeningSocketsTest {
 
         connect(sockets.address(), 64);
 
-        await().atMost(SOON).until(() -> connections.size() == 64);
+        await().until(() -> connections.size() == 64);
         // On average 16 each. With the kernel's hash alone, one run in ten has a loop with less than 9 or more than 24.
         assertThat(loops.loops()).allSatisfy(loop -> {
             assertThat(on(loop)).isBetween(11L, 22L);
             assertThat(loop.connections()).isEqualTo((int) on(loop));
         });
         connections.forEach(Channel::close);
-        await().atMost(SOON).untilAsserted(() -> assertThat(loops.loops()).allMatch(loop -> loop.connections() == 0));
+        await().untilAsserted(() -> assertThat(loops.loops()).allMatch(loop -> loop.connections() == 0));
     }
 
     @ParameterizedTest
@@ -226,7 +227,7 @@ class ListeningSocketsTest {
         for (Loop loop : loops.loops()) {
             loop.executor().execute(() -> {
                 try {
-                    busy.await(20, TimeUnit.SECONDS);
+                    busy.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                 }
@@ -237,9 +238,9 @@ class ListeningSocketsTest {
         Thread retiring = new Thread(sockets::close);
         retiring.start();
         busy.countDown();
-        retiring.join(20_000);
+        retiring.join(PATIENCE_MILLIS);
 
-        await().atMost(SOON).until(() -> connections.size() == 300);
+        await().until(() -> connections.size() == 300);
         assertThatThrownBy(() -> connect(sockets.address(), 1)).isInstanceOf(IOException.class);
         assertThat(connections).allMatch(Channel::isActive);
     }
@@ -254,7 +255,7 @@ class ListeningSocketsTest {
 
         assertThatThrownBy(() -> connect(sockets.address(), 1)).isInstanceOf(ConnectException.class);
         sockets.accept();
-        await().atMost(SOON).until(() -> connections.size() == 8);
+        await().until(() -> connections.size() == 8);
         sockets.close();
         assertThatThrownBy(() -> connect(sockets.address(), 1)).isInstanceOf(ConnectException.class);
         assertThat(connections).allMatch(Channel::isActive);
@@ -266,12 +267,12 @@ class ListeningSocketsTest {
         EventLoops loops = loops(api, 1);
         ListeningSockets sockets = bind(loops, ANY);
         Channel client = loops.dialer()
-                .sockets(loops.loops().get(0), SOON)
+                .sockets(loops.loops().get(0), PATIENCE)
                 .handler(new ChannelInboundHandlerAdapter())
                 .connect(sockets.address())
                 .syncUninterruptibly()
                 .channel();
-        await().atMost(SOON).until(() -> connections.size() == 1);
+        await().until(() -> connections.size() == 1);
 
         assertThat(client.config().getOption(ChannelOption.TCP_NODELAY)).isTrue();
         assertThat(connections.element().config().getOption(ChannelOption.TCP_NODELAY))

@@ -2,7 +2,6 @@ package io.scrimplb.proxy.transport;
 
 import static org.awaitility.Awaitility.await;
 
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
@@ -54,7 +53,7 @@ final class LoopSweepTest {
                 loop.addToSweep(failing);
             });
 
-            await().atMost(Duration.ofSeconds(15)).until(() -> other.sweeps.get() >= 3 && failing.sweeps.get() >= 3);
+            await().until(() -> other.sweeps.get() >= 3 && failing.sweeps.get() >= 3);
         }
     }
 }

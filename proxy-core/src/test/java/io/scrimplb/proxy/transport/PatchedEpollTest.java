@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.transport;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -14,7 +16,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetSocketAddress;
 import java.net.Socket;
-import java.time.Duration;
 import java.util.Queue;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
@@ -28,7 +29,6 @@ import org.junit.jupiter.api.Test;
 /** Faults of Netty's epoll that {@link PatchedEpoll} avoids. TcpTest shows the other one. */
 class PatchedEpollTest {
     private static final int ROUNDS = 50;
-    private static final Duration CONNECT = Duration.ofSeconds(5);
 
     private final BlockingQueue<Socket> accepted = new ArrayBlockingQueue<>(16);
     private final Queue<Throwable> failures = new ConcurrentLinkedQueue<>();
@@ -66,7 +66,7 @@ class PatchedEpollTest {
             CompletableFuture<ChannelFuture> honest = new CompletableFuture<>();
             CompletableFuture<Boolean> connectedBeforeTimers = new CompletableFuture<>();
             Channel flooding = loops.dialer()
-                    .sockets(loop, CONNECT)
+                    .sockets(loop, PATIENCE)
                     .handler(new ChannelInboundHandlerAdapter() {
                         @Override
                         public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -91,13 +91,13 @@ class PatchedEpollTest {
                     .submit(() -> {
                         send(stranger);
                         return honest.complete(loops.dialer()
-                                .sockets(loop, CONNECT)
+                                .sockets(loop, PATIENCE)
                                 .handler(new ChannelInboundHandlerAdapter())
                                 .connect(endpoint.address()));
                     })
                     .sync();
 
-            assertThat(connectedBeforeTimers.get(8, TimeUnit.SECONDS)).isTrue();
+            assertThat(connectedBeforeTimers.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         }
     }
 
@@ -108,7 +108,7 @@ class PatchedEpollTest {
         for (int i = 0; i < 2; i++) {
             int other = 1 - i;
             pair[i] = loops.dialer()
-                    .sockets(loop, CONNECT)
+                    .sockets(loop, PATIENCE)
                     .handler(new ChannelInboundHandlerAdapter() {
                         @Override
                         public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -131,12 +131,12 @@ class PatchedEpollTest {
             awaitQuietly(bothSent);
         });
         // Otherwise the loop would read the first byte before it waits for events.
-        assertThat(held.await(8, TimeUnit.SECONDS)).isTrue();
+        assertThat(held.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
         send(first);
         send(second);
         bothSent.countDown();
 
-        Channel made = third.get(8, TimeUnit.SECONDS).sync().channel();
+        Channel made = third.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).sync().channel();
         otherEnd(made);
         made.close().sync();
         pair[0].close().sync();
@@ -159,7 +159,7 @@ class PatchedEpollTest {
         int descriptor = ((EpollSocketChannel) old).fd().intValue();
         old.close();
         ChannelFuture made = loops.dialer()
-                .sockets(loop, CONNECT)
+                .sockets(loop, PATIENCE)
                 .handler(new ChannelInboundHandlerAdapter() {
                     @Override
                     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
@@ -179,7 +179,7 @@ class PatchedEpollTest {
 
     private static void awaitQuietly(CountDownLatch latch) {
         try {
-            if (!latch.await(8, TimeUnit.SECONDS)) {
+            if (!latch.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
                 throw new IllegalStateException("the bytes were not sent");
             }
         } catch (InterruptedException e) {

@@ -11,7 +11,7 @@ import io.netty.channel.uring.IoUringServerSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.netty.util.concurrent.ThreadAwareExecutor;
 import io.netty.util.internal.CleanableDirectBuffer;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.lang.reflect.Field;
 import java.net.InetAddress;
@@ -19,10 +19,11 @@ import java.nio.ByteBuffer;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The fault is a race. Without the workaround, about one loop in a thousand shows it on a busy machine. */
-@Slow
+@Tag(Part.SCENARIOS)
 final class PatchedUringTest {
     private static final int ROUNDS = TestSize.of(250, 1_000);
     private static final int LOOPS = 4;

@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.transport;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -69,7 +72,7 @@ final class RelayRig implements AutoCloseable, ByteRelay.Events {
         public void channelActive(ChannelHandlerContext ctx) {
             Channel client = ctx.channel();
             ChannelFuture connecting = loops.dialer()
-                    .sockets(loop, Duration.ofSeconds(5))
+                    .sockets(loop, PATIENCE)
                     .option(ChannelOption.AUTO_READ, false)
                     .handler(new ChannelInboundHandlerAdapter())
                     .connect(endpoint);
@@ -85,9 +88,9 @@ final class RelayRig implements AutoCloseable, ByteRelay.Events {
         return server.address();
     }
 
-    /** How the first relay ended. Fails if none ends within ten seconds. */
+    /** How the first relay ended. Fails if none ends within {@code PATIENCE}. */
     ByteRelay.Ending ending() throws Exception {
-        return ending.get(10, TimeUnit.SECONDS);
+        return ending.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     @Override

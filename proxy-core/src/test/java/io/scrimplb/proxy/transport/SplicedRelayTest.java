@@ -1,5 +1,8 @@
 package io.scrimplb.proxy.transport;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -9,6 +12,7 @@ import io.scrimplb.proxy.partners.AcceptingSocket;
 import io.scrimplb.proxy.partners.BodyBytes;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.TcpEchoEndpoint;
+import io.scrimplb.testing.Part;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -29,14 +33,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Data that goes through a kernel pipe arrives and ends in the same way as copied data. */
 class SplicedRelayTest {
-    private static final Duration SOON = Duration.ofSeconds(8);
-    private static final Duration LONG = Duration.ofSeconds(60);
     private static final long SEED = 5;
     private static final int MANY = 8;
     private static final int BULK = 4 << 20;
@@ -63,7 +66,7 @@ class SplicedRelayTest {
     }
 
     private RelayRig rig(InetSocketAddress endpoint) {
-        return rig(endpoint, pipes, LONG);
+        return rig(endpoint, pipes, NEVER);
     }
 
     private RelayRig rig(InetSocketAddress endpoint, KernelPipes from, Duration idle) {
@@ -111,7 +114,7 @@ class SplicedRelayTest {
 
     /** Sends and reads bulk data until the direction is spliced. */
     private void untilSpliced(RawClient client, int pipesThen) throws IOException {
-        long deadline = System.nanoTime() + SOON.toNanos();
+        long deadline = System.nanoTime() + PATIENCE.toNanos();
         byte[] piece = BodyBytes.of(SEED, 256 * 1024);
         while (pipes.open() < pipesThen) {
             assertThat(System.nanoTime()).as("spliced in time").isLessThan(deadline);
@@ -129,7 +132,7 @@ class SplicedRelayTest {
         CompletableFuture<String> sent = sending(client, size);
 
         assertThat(BodyBytes.digest(stream(client)))
-                .isEqualTo(sent.get(20, TimeUnit.SECONDS))
+                .isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
                 .isEqualTo(BodyBytes.digest(SEED, size));
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.CLOSED);
         assertThat(rig.received).hasValue(size);
@@ -152,7 +155,7 @@ class SplicedRelayTest {
 
         CompletableFuture<String> sent = sending(client, size);
 
-        assertThat(BodyBytes.digest(watched)).isEqualTo(sent.get(30, TimeUnit.SECONDS));
+        assertThat(BodyBytes.digest(watched)).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         assertThat(most).hasValue(2);
         assertThat(rig.received).hasValue(size);
         assertThat(rig.sent).hasValue(size);
@@ -178,7 +181,7 @@ class SplicedRelayTest {
         untilSpliced(client, 1);
         byte[] message = BodyBytes.of(SEED, 100);
 
-        await().atMost(SOON).pollDelay(Duration.ZERO).until(() -> {
+        await().pollDelay(Duration.ZERO).until(() -> {
             client.send(message);
             assertThat(client.exactly(message.length)).isEqualTo(message);
             return pipes.open() == 0;
@@ -192,7 +195,7 @@ class SplicedRelayTest {
         RawClient client = connect(rig);
         untilSpliced(client, 1);
 
-        await().atMost(SOON).until(() -> pipes.open() == 0);
+        await().until(() -> pipes.open() == 0);
 
         untilSpliced(client, 1);
         assertThat(rig.ending).isNotDone();
@@ -211,7 +214,7 @@ class SplicedRelayTest {
         CompletableFuture<String> sent = sending(client, BULK);
 
         assertThat(BodyBytes.digest(stream(client))).isEqualTo(BodyBytes.digest(SEED + 1, BULK));
-        assertThat(heard.get(8, TimeUnit.SECONDS)).isEqualTo(sent.get(8, TimeUnit.SECONDS));
+        assertThat(heard.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.CLOSED);
     }
 
@@ -227,7 +230,7 @@ class SplicedRelayTest {
         RawClient client = connectNarrow(rig);
 
         assertThat(BodyBytes.digest(stream(client))).isEqualTo(BodyBytes.digest(SEED, BULK));
-        assertThat(sending(client, BULK).get(8, TimeUnit.SECONDS)).isEqualTo(heard.get(8, TimeUnit.SECONDS));
+        assertThat(sending(client, BULK).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(heard.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.CLOSED);
     }
 
@@ -290,7 +293,7 @@ class SplicedRelayTest {
 
         client.reset();
 
-        assertThat(told.get(8, TimeUnit.SECONDS)).isInstanceOf(SocketException.class);
+        assertThat(told.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isInstanceOf(SocketException.class);
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.CLIENT_RESET);
     }
 
@@ -314,6 +317,7 @@ class SplicedRelayTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aSplicedSessionWithoutAByteIsIdle() throws Exception {
         AcceptingSocket silent = endpoint((socket, number) -> {
             BodyBytes.write(socket.getOutputStream(), SEED, BULK);
@@ -325,10 +329,11 @@ class SplicedRelayTest {
         assertThat(pipes.open()).isEqualTo(1);
 
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.IDLE);
-        assertThat(client.closedWithin(SOON)).isTrue();
+        assertThat(client.closedWithin(PATIENCE)).isTrue();
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aSplicedSessionInWhichBytesFlowIsNotIdle() throws Exception {
         RelayRig rig = rig(with(new TcpEchoEndpoint()).address(), pipes, Duration.ofMillis(700));
         RawClient client = connect(rig);
@@ -348,12 +353,12 @@ class SplicedRelayTest {
     @Test
     void withoutPipesBulkIsCopied() throws Exception {
         KernelPipes none = new KernelPipes(0);
-        RelayRig rig = rig(with(new TcpEchoEndpoint()).address(), none, LONG);
+        RelayRig rig = rig(with(new TcpEchoEndpoint()).address(), none, NEVER);
         RawClient client = connect(rig);
 
         CompletableFuture<String> sent = sending(client, 16L << 20);
 
-        assertThat(BodyBytes.digest(stream(client))).isEqualTo(sent.get(20, TimeUnit.SECONDS));
+        assertThat(BodyBytes.digest(stream(client))).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         assertThat(none.open()).isZero();
         assertThat(rig.sent).hasValue(16L << 20);
     }
@@ -361,7 +366,7 @@ class SplicedRelayTest {
     @Test
     void moreSessionsThanPipesAreCarriedAll() throws Exception {
         KernelPipes one = new KernelPipes(1);
-        RelayRig rig = rig(with(new TcpEchoEndpoint()).address(), one, LONG);
+        RelayRig rig = rig(with(new TcpEchoEndpoint()).address(), one, NEVER);
         RawClient first = connect(rig);
         RawClient second = connect(rig);
 
@@ -375,9 +380,9 @@ class SplicedRelayTest {
             }
         });
 
-        assertThat(BodyBytes.digest(stream(first))).isEqualTo(sentFirst.get(20, TimeUnit.SECONDS));
-        assertThat(got.get(20, TimeUnit.SECONDS)).isEqualTo(sentSecond.get(20, TimeUnit.SECONDS));
-        await().atMost(SOON).until(() -> one.open() == 0);
+        assertThat(BodyBytes.digest(stream(first))).isEqualTo(sentFirst.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
+        assertThat(got.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sentSecond.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
+        await().until(() -> one.open() == 0);
     }
 
     @Test
@@ -391,7 +396,7 @@ class SplicedRelayTest {
             sessionsOfEveryKind(rig, echo);
         }
 
-        await().atMost(SOON).untilAsserted(() -> assertThat(descriptors()).isLessThanOrEqualTo(before));
+        await().untilAsserted(() -> assertThat(descriptors()).isLessThanOrEqualTo(before));
     }
 
     private void sessionsOfEveryKind(RelayRig rig, TcpEchoEndpoint echo) throws Exception {
@@ -401,10 +406,10 @@ class SplicedRelayTest {
             untilSpliced(cut, 1);
             untilSpliced(reset, pipes.open() + 1);
             CompletableFuture<String> sent = sending(whole, BULK);
-            assertThat(BodyBytes.digest(stream(whole))).isEqualTo(sent.get(8, TimeUnit.SECONDS));
+            assertThat(BodyBytes.digest(stream(whole))).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
             reset.reset();
         }
-        await().atMost(SOON).until(() -> pipes.open() == 0 && echo.open() == 0);
+        await().until(() -> pipes.open() == 0 && echo.open() == 0);
     }
 
     private static long descriptors() throws IOException {
@@ -415,7 +420,7 @@ class SplicedRelayTest {
 
     private static long awaitStill(AtomicLong count) {
         long[] last = {0, System.nanoTime()};
-        await().atMost(Duration.ofSeconds(20)).until(() -> {
+        await().until(() -> {
             if (count.get() == 0 || count.get() != last[0]) {
                 last[0] = count.get();
                 last[1] = System.nanoTime();
@@ -427,7 +432,7 @@ class SplicedRelayTest {
 
     private static void awaitQuietly(CountDownLatch latch) {
         try {
-            if (!latch.await(20, TimeUnit.SECONDS)) {
+            if (!latch.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
                 throw new IllegalStateException("the test did not come so far");
             }
         } catch (InterruptedException e) {

@@ -96,7 +96,6 @@ public final class TestTunnel implements AutoCloseable {
         await("the tunnel to open")
                 .pollDelay(Duration.ZERO)
                 .pollInterval(Duration.ofMillis(2))
-                .atMost(Duration.ofSeconds(30))
                 .until(() -> hub.isOpen(HOST));
     }
 

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.tunnel;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -16,6 +18,7 @@ import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.Sweepable;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,12 +31,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a backend can make a load balancer hold. */
 final class TunnelHubTest {
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
-
     private final TunnelHub hub = new TunnelHub(Duration.ofHours(1));
     private final TestTunnel tunnel = new TestTunnel(hub);
     private final List<Socket> sockets = new ArrayList<>();
@@ -51,14 +53,14 @@ final class TunnelHubTest {
         for (int i = 0; i < times; i++) {
             sockets.add(new Socket(tunnel.port().getAddress(), tunnel.port().getPort()));
         }
-        await().atMost(PATIENCE).until(() -> tunnel.made() == sockets.size());
+        await().until(() -> tunnel.made() == sockets.size());
     }
 
     @Test
     void connectionsOfUnknownBackendsAreLimited() throws IOException {
         connect(TunnelHub.MAX_EARLY + 20);
 
-        await().atMost(PATIENCE).until(() -> tunnel.connections() == TunnelHub.MAX_EARLY);
+        await().until(() -> tunnel.connections() == TunnelHub.MAX_EARLY);
     }
 
     @Test
@@ -71,6 +73,7 @@ final class TunnelHubTest {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void connectionsOfOneBackendAreLimited() throws IOException {
         tunnel.bind();
         connect(HubTunnel.MAX_CONNECTIONS + 20);
@@ -87,7 +90,7 @@ final class TunnelHubTest {
 
         hub.bind("another", TestTunnel.HOST);
 
-        await().atMost(PATIENCE).until(() -> !hub.isOpen(TestTunnel.HOST));
+        await().until(() -> !hub.isOpen(TestTunnel.HOST));
     }
 
     @Test
@@ -114,7 +117,7 @@ final class TunnelHubTest {
         };
         try (EventLoops loops = EventLoops.single(SocketApi.NIO);
                 ServerSocket application = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            application.setSoTimeout((int) PATIENCE.toMillis());
+            application.setSoTimeout(PATIENCE_MILLIS);
             loops.dialer().use(hub);
             Dial dial =
                     new Dial(tunnel.announce((InetSocketAddress) application.getLocalSocketAddress()), PATIENCE, null);
@@ -124,7 +127,7 @@ final class TunnelHubTest {
             connected.get();
 
             hub.bind("next run", TestTunnel.HOST);
-            await().atMost(PATIENCE).until(() -> !hub.isOpen(TestTunnel.HOST));
+            await().until(() -> !hub.isOpen(TestTunnel.HOST));
             accepted.getOutputStream().write('!');
 
             assertThat(received.get()).isEqualTo((byte) '!');
@@ -157,7 +160,7 @@ final class TunnelHubTest {
         try (TestTunnel second = new TestTunnel(hub)) {
             tunnel.startBackend().follow(Set.of(tunnel.port(), second.port()));
 
-            await().atMost(PATIENCE).until(() -> hub.ready(TestTunnel.HOST) == 2 * TunnelConnection.SLOTS);
+            await().until(() -> hub.ready(TestTunnel.HOST) == 2 * TunnelConnection.SLOTS);
         }
     }
 
@@ -179,7 +182,7 @@ final class TunnelHubTest {
         };
         try (EventLoops loops = EventLoops.single(SocketApi.NIO);
                 ServerSocket application = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            application.setSoTimeout((int) PATIENCE.toMillis());
+            application.setSoTimeout(PATIENCE_MILLIS);
             Loop loop = loops.loops().get(0);
             loops.dialer().use(hub);
             Dial dial =
@@ -187,15 +190,15 @@ final class TunnelHubTest {
             loops.dialer().connect(loop, dial, stalled, failure::complete);
             Socket accepted = application.accept();
             sockets.add(accepted);
-            accepted.setSoTimeout((int) PATIENCE.toMillis());
+            accepted.setSoTimeout(PATIENCE_MILLIS);
 
             accepted.getOutputStream().write(new byte[20_000]);
-            await().atMost(PATIENCE).until(() -> loops.memory().used(Area.BUFFERS) == TunnelHub.UNREAD_WEIGHT * 20_000);
+            await().until(() -> loops.memory().used(Area.BUFFERS) == TunnelHub.UNREAD_WEIGHT * 20_000);
             loop.executor().execute(() -> loop.forEachSweepable(Sweepable::evict));
 
             assertThat(failure.get()).hasMessageContaining("too many bytes");
             assertThatThrownBy(() -> accepted.getInputStream().read()).isInstanceOf(SocketException.class);
-            await().atMost(PATIENCE).until(() -> loops.memory().used(Area.BUFFERS) == 0);
+            await().until(() -> loops.memory().used(Area.BUFFERS) == 0);
         }
     }
 }
