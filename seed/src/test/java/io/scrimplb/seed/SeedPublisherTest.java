@@ -16,7 +16,6 @@ import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 
 final class SeedPublisherTest {
     private static final PushSchedule MINUTE = new PushSchedule(Duration.ofSeconds(60), Duration.ofSeconds(5));

@@ -22,6 +22,16 @@ public final class Patience implements BeforeAllCallback {
     /** The value for a timer of the product that must not expire during a test. */
     public static final Duration NEVER = Duration.ofHours(1);
 
+    /**
+     * A time limit that only {@code .ci/full} enforces, because it requires a quiet machine. Use it for a test that
+     * belongs in the gate for its other assertions.
+     *
+     * @return {@code millis} in {@code .ci/full}, and {@link #PATIENCE_MILLIS} in the gate
+     */
+    public static int onQuietMachine(int millis) {
+        return TestSize.of(PATIENCE_MILLIS, millis);
+    }
+
     @Override
     public void beforeAll(ExtensionContext context) {
         Awaitility.setDefaultTimeout(PATIENCE);

@@ -1,7 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import io.scrimplb.testing.TestSize;
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +7,7 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.testing.Patience;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -25,7 +24,7 @@ abstract class AttackTest extends ClusterTest {
      * idle machine easily reaches; the test prints the time. The limit applies only in {@code .ci/full}, which runs on
      * a quiet machine.
      */
-    static final Duration JOIN = Duration.ofMillis(TestSize.of(PATIENCE_MILLIS, 8_000));
+    static final Duration JOIN = Duration.ofMillis(Patience.onQuietMachine(8_000));
 
     final ClusterSecret secret = ClusterSecret.generate();
     final List<RawPeer> attackers = new ArrayList<>();
@@ -113,8 +112,7 @@ abstract class AttackTest extends ClusterTest {
         assertThat(millis).isLessThan(JOIN.toMillis());
         fresh.membership().close();
         for (Node node : List.of(lb1, lb2, web1, web2)) {
-            await()
-                    .until(() -> node.membership().view().member(fresh.id()).isEmpty());
+            await().until(() -> node.membership().view().member(fresh.id()).isEmpty());
         }
         everybodySeesEverybody();
     }

@@ -1,7 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import io.scrimplb.testing.TestSize;
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -17,6 +15,7 @@ import io.scrimplb.membership.transport.Crash;
 import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.seed.SeedProvider;
+import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -38,7 +37,7 @@ import org.junit.jupiter.api.AfterEach;
 /** Base class: a cluster on the loopback interface in this process, closed after each test. */
 abstract class ClusterTest {
     /** Members repeat their queries about once a minute, which can hide a bug, so {@code .ci/full} waits no longer. */
-    static final Duration LIMIT = Duration.ofMillis(TestSize.of(PATIENCE_MILLIS, 60_000));
+    static final Duration LIMIT = Duration.ofMillis(Patience.onQuietMachine(60_000));
 
     /** A member and the events that it got. */
     record Node(JGroupsMembership membership, RecordedEvents told) {
@@ -140,14 +139,15 @@ abstract class ClusterTest {
     static void awaitMembers(int count, Node... nodes) {
         for (Node node : nodes) {
             await(node.membership().view().self().name() + " sees " + count)
-                    .atMost(LIMIT).pollInterval(Duration.ofMillis(5))
+                    .atMost(LIMIT)
+                    .pollInterval(Duration.ofMillis(5))
                     .until(() -> node.members() == count);
         }
     }
 
     static void awaitAnnounced(Node loadBalancer, Node backend, Announcement announcement) {
-        await()
-                .atMost(LIMIT).pollInterval(Duration.ofMillis(5))
+        await().atMost(LIMIT)
+                .pollInterval(Duration.ofMillis(5))
                 .untilAsserted(() -> assertThat(loadBalancer.told().announced.get(backend.id()))
                         .isEqualTo(announcement));
     }

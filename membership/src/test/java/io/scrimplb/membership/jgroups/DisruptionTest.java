@@ -1,13 +1,12 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.MembershipSpec;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.NettyTransport;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.time.Duration;
@@ -16,6 +15,7 @@ import java.util.List;
 import org.jgroups.protocols.DISCARD;
 import org.jgroups.protocols.VERIFY_SUSPECT2;
 import org.jgroups.stack.ProtocolStack;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DisruptionTest extends ClusterTest {
@@ -132,8 +132,7 @@ class DisruptionTest extends ClusterTest {
         awaitMembers(2, lb1, lb2, web1, web2);
         web2.membership().announce(announcement(2, "shop", "cart"));
         awaitAnnounced(lb2, web2, announcement(2, "shop", "cart"));
-        await()
-                .untilAsserted(() -> assertThat(lb1.told().announced).doesNotContainKey(web2.id()));
+        await().untilAsserted(() -> assertThat(lb1.told().announced).doesNotContainKey(web2.id()));
 
         long started = System.nanoTime();
         walls.forEach(DISCARD::resetIgnoredMembers);

@@ -79,13 +79,11 @@ class FactsAndReportsTest extends ClusterTest {
         announceAfterAllAnswers(lb, web, announcement(1, "blog"));
 
         lb.membership().report(web.id(), List.of("application blog: its domain is another's"));
-        await()
-                .untilAsserted(() -> assertThat(web.told().reports)
-                        .containsExactly("lb: [application blog: its domain is another's]"));
+        await().untilAsserted(() ->
+                assertThat(web.told().reports).containsExactly("lb: [application blog: its domain is another's]"));
         lb.membership().report(web.id(), List.of());
 
-        await()
-                .untilAsserted(() -> assertThat(web.told().reports).hasSize(2).endsWith("lb: []"));
+        await().untilAsserted(() -> assertThat(web.told().reports).hasSize(2).endsWith("lb: []"));
         assertThat(other.told().reports).isEmpty();
     }
 
@@ -103,12 +101,10 @@ class FactsAndReportsTest extends ClusterTest {
         web.membership().announce(announcement(1, "blog", "shop"));
         web.membership().condition(draining);
         for (Node lb : List.of(first, second)) {
-            await()
-                    .untilAsserted(() -> assertThat(lb.told().conditions).containsEntry(web.id(), draining));
+            await().untilAsserted(() -> assertThat(lb.told().conditions).containsEntry(web.id(), draining));
             DrainProgress progress = new DrainProgress(7, Map.of("blog", 3), Set.of());
             lb.membership().progress(web.id(), progress);
-            await()
-                    .untilAsserted(() -> assertThat(web.told().progress).containsEntry(lb.id(), progress));
+            await().untilAsserted(() -> assertThat(web.told().progress).containsEntry(lb.id(), progress));
         }
     }
 
@@ -123,11 +119,8 @@ class FactsAndReportsTest extends ClusterTest {
                 .send(new BytesMessage(
                         lb.membership().channel().getAddress(), new byte[3 * WireLimits.TOKEN_MESSAGE_BYTES]));
 
-        await()
-                .untilAsserted(() -> assertThat(web.told().reports)
-                        .singleElement()
-                        .asString()
-                        .contains("more than 60000 bytes"));
+        await().untilAsserted(() ->
+                assertThat(web.told().reports).singleElement().asString().contains("more than 60000 bytes"));
         assertThat(lb.told().troubles).singleElement().asString().contains("backend web", "more than 60000 bytes");
         assertThat(lb.told().announced).containsEntry(web.id(), announcement(1, "blog"));
         BoundedFragments fragments =

@@ -95,9 +95,7 @@ class FaultTest extends ClusterTest {
                 .isInstanceOf(NoClassDefFoundError.class);
 
         // The start waits only briefly for the event loop that closes the port.
-        await()
-                .ignoreException(BindException.class)
-                .untilAsserted(() -> new ServerSocket(port, 1, loopback).close());
+        await().ignoreException(BindException.class).untilAsserted(() -> new ServerSocket(port, 1, loopback).close());
     }
 
     /** Refuses the first join. */

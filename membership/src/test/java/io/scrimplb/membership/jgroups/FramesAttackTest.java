@@ -1,13 +1,12 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.ByteArrayOutputStream;
 import java.io.DataOutputStream;
@@ -36,6 +35,7 @@ import org.jgroups.protocols.UnicastHeader3;
 import org.jgroups.protocols.pbcast.NAKACK2;
 import org.jgroups.protocols.pbcast.NakAckHeader2;
 import org.jgroups.util.ByteArrayDataInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -170,7 +170,9 @@ class FramesAttackTest extends AttackTest {
         }
         RawPeer message = attacker(RawPeer.connect(port(lb1), credentials()));
         message.message(new byte[20]);
-        assertThat(message.closesPromptly(10_000)).as("a message before the hello").isTrue();
+        assertThat(message.closesPromptly(10_000))
+                .as("a message before the hello")
+                .isTrue();
         RawPeer twice = insider(lb1, Role.BACKEND, "twice");
         twice.hello(credentials(), Role.BACKEND, "twice", "test");
         assertThat(twice.closesPromptly(10_000)).as("a second hello").isTrue();

@@ -35,10 +35,9 @@ class HostileMemberTest extends ClusterTest {
             say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
         }
 
-        await()
-                .untilAsserted(() -> assertThat(lb.membership().stats().hostileMessages())
-                        // Its own valid announcement may also be refused after so many messages.
-                        .isBetween((long) messages.length, messages.length + 1L));
+        await().untilAsserted(() -> assertThat(lb.membership().stats().hostileMessages())
+                // Its own valid announcement may also be refused after so many messages.
+                .isBetween((long) messages.length, messages.length + 1L));
         assertThat(lb.told().troubles)
                 .singleElement()
                 .asString()
@@ -91,8 +90,7 @@ class HostileMemberTest extends ClusterTest {
         say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
         say(hostile, lb, message.getBytes(StandardCharsets.UTF_8));
 
-        await()
-                .untilAsserted(
+        await().untilAsserted(
                         () -> assertThat(lb.told().announced.get(hostile.id()).applications())
                                 .singleElement()
                                 .extracting(a -> a.name())

@@ -1,7 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +8,7 @@ import io.scrimplb.membership.transport.MemberAddress;
 import io.scrimplb.membership.transport.NettyTransport;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -54,6 +53,7 @@ import org.jgroups.util.MessageBatch;
 import org.jgroups.util.SeqnoList;
 import org.jgroups.util.Util;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**

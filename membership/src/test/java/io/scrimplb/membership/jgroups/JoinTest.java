@@ -1,17 +1,17 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class JoinTest extends ClusterTest {
@@ -130,8 +130,7 @@ class JoinTest extends ClusterTest {
 
         awaitMembers(2, lb, friend);
 
-        await().during(Duration.ofMillis(700))
-                .until(() -> stranger.told().views.isEmpty() && lb.members() == 2);
+        await().during(Duration.ofMillis(700)).until(() -> stranger.told().views.isEmpty() && lb.members() == 2);
     }
 
     @Test
@@ -173,11 +172,8 @@ class JoinTest extends ClusterTest {
         backend.membership()
                 .announce(new Announcement(1, null, List.of(application("bad name", 1), application("good", 1))));
 
-        await()
-                .untilAsserted(() -> assertThat(backend.told().troubles)
-                        .singleElement()
-                        .asString()
-                        .contains("bad name is not announced"));
+        await().untilAsserted(() ->
+                assertThat(backend.told().troubles).singleElement().asString().contains("bad name is not announced"));
     }
 
     private CompletableFuture<Node> async(String name) {

@@ -1,19 +1,18 @@
 package io.scrimplb.membership.jgroups;
 
-import java.time.Duration;
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
+import io.scrimplb.testing.Part;
 import java.nio.charset.StandardCharsets;
 import org.jgroups.BytesMessage;
 import org.jgroups.Message;
 import org.jgroups.conf.ClassConfigurator;
 import org.jgroups.protocols.UNICAST3;
 import org.jgroups.protocols.UnicastHeader3;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A cluster without a secret accepts anybody in its network, under any number of names. */

@@ -1,7 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static java.util.stream.Collectors.groupingBy;
 import static java.util.stream.Collectors.mapping;
 import static java.util.stream.Collectors.toList;
@@ -16,6 +14,7 @@ import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -39,6 +38,7 @@ import org.jgroups.protocols.pbcast.GMS.GmsHeader;
 import org.jgroups.util.MergeId;
 import org.jgroups.util.MutableDigest;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

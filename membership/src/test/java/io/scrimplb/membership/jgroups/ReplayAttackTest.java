@@ -1,7 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,12 +7,14 @@ import static org.awaitility.Awaitility.await;
 import io.scrimplb.membership.MembershipStats;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.NettyTransport;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayOutputStream;
 import java.net.Socket;
 import java.time.Duration;
 import org.jgroups.protocols.DUPL;
 import org.jgroups.protocols.SHUFFLE;
 import org.jgroups.stack.ProtocolStack;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Replays bytes that a member sent before. */

@@ -1,13 +1,11 @@
 package io.scrimplb.membership.jgroups;
 
-import java.time.Duration;
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.ProtocolVersions;
+import io.scrimplb.testing.Part;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -20,6 +18,7 @@ import org.jgroups.protocols.FD_ALL3;
 import org.jgroups.stack.Protocol;
 import org.jgroups.stack.ProtocolStack;
 import org.jgroups.util.MessageBatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Only load balancers exchange heartbeats and reports with the others, and still every failure is noticed. */

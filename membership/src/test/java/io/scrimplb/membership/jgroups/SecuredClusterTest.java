@@ -1,7 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -15,11 +13,13 @@ import io.scrimplb.membership.trust.Grant;
 import io.scrimplb.membership.trust.InMemoryHandshake;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.TrustException;
+import io.scrimplb.testing.Part;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Clusters with a secret. */
@@ -54,9 +54,8 @@ class SecuredClusterTest extends ClusterTest {
         lb.membership().send(other.id(), "acme", large);
         lb.membership().send(other.id(), "acme", "last");
 
-        await()
-                .untilAsserted(() ->
-                        assertThat(other.told().notes).containsExactly("lb-1: acme: " + large, "lb-1: acme: last"));
+        await().untilAsserted(() ->
+                assertThat(other.told().notes).containsExactly("lb-1: acme: " + large, "lb-1: acme: last"));
         assertThat(backend.told().notes).isEmpty();
         assertThat(lb.told().notes).isEmpty();
     }
@@ -115,9 +114,7 @@ class SecuredClusterTest extends ClusterTest {
         own.revocations(token.credential().id()::equals);
 
         awaitMembers(2, lb, older);
-        await()
-                .untilAsserted(
-                        () -> assertThat(revoked.told().troubles).anyMatch(line -> line.contains("was revoked")));
+        await().untilAsserted(() -> assertThat(revoked.told().troubles).anyMatch(line -> line.contains("was revoked")));
     }
 
     @Test
@@ -156,11 +153,10 @@ class SecuredClusterTest extends ClusterTest {
 
         Node stranger = start(spec(Role.BACKEND, "web-2"), late);
 
-        await()
-                .untilAsserted(() -> assertThat(stranger.told().troubles)
-                        .singleElement()
-                        .asString()
-                        .contains("the join-token of this member has expired (since "));
+        await().untilAsserted(() -> assertThat(stranger.told().troubles)
+                .singleElement()
+                .asString()
+                .contains("the join-token of this member has expired (since "));
         assertThat(lb.members()).isEqualTo(2);
         assertThat(shown(joined).joinsUntil()).isEmpty();
     }

@@ -1,8 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +7,8 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.transport.RawPeer;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.testing.Part;
+import io.scrimplb.testing.Patience;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +23,7 @@ import java.util.Random;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLEngine;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -256,7 +256,7 @@ class StrangersAttackTest extends AttackTest {
         try (Socket socket = open(lb1)) {
             OutputStream out = socket.getOutputStream();
             out.write(new byte[] {0, 0, 0, 3, 2, 0, 0});
-            socket.setSoTimeout(TestSize.of(PATIENCE_MILLIS, 5_000));
+            socket.setSoTimeout(Patience.onQuietMachine(5_000));
             byte[] answer = socket.getInputStream().readAllBytes();
             assertThat(new String(answer, java.nio.charset.StandardCharsets.US_ASCII))
                     .contains("secret-wanted");

@@ -94,8 +94,7 @@ class TokenAttackTest extends AttackTest {
 
         String id = MemberAddress.id(forged);
         // It sends no heartbeats, so it is soon out of the view again.
-        ClusterView joined = await()
-                .until(
+        ClusterView joined = await().until(
                         () -> coordinator.told().views.stream()
                                 .filter(view -> view.member(id).isPresent())
                                 .findFirst(),

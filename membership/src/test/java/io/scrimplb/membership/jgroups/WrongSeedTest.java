@@ -29,8 +29,7 @@ class WrongSeedTest extends ClusterTest {
         try (log) {
             backend = backend("web-1");
             seeds.publish(backend.membership());
-            await()
-                    .until(() -> backend.told().troubles.size() == 4);
+            await().until(() -> backend.told().troubles.size() == 4);
         }
 
         assertThat(backend.told().troubles)
@@ -58,8 +57,7 @@ class WrongSeedTest extends ClusterTest {
         seeds.publish(new Seed("two.invalid", 9999, null));
         Node backend = backend("web-1");
 
-        await()
-                .until(() -> !backend.told().troubles.isEmpty());
+        await().until(() -> !backend.told().troubles.isEmpty());
 
         assertThat(backend.told().troubles)
                 .singleElement()
@@ -90,8 +88,7 @@ class WrongSeedTest extends ClusterTest {
         }
 
         assertThat(log.lines("WARN")).allMatch(line -> line.contains("the seed source is slow"));
-        await().during(Duration.ofMillis(100))
-                .until(() -> lb.told().troubles.isEmpty());
+        await().during(Duration.ofMillis(100)).until(() -> lb.told().troubles.isEmpty());
     }
 
     @Test
@@ -106,11 +103,10 @@ class WrongSeedTest extends ClusterTest {
     void errorInASeedProviderDoesNotStopTheReader() throws Exception {
         seeds.error = new NoClassDefFoundError("no/such/Signer");
         Node backend = backend("web-1");
-        await()
-                .untilAsserted(() -> assertThat(backend.told().troubles)
-                        .singleElement()
-                        .asString()
-                        .contains("failed unexpectedly", "no/such/Signer"));
+        await().untilAsserted(() -> assertThat(backend.told().troubles)
+                .singleElement()
+                .asString()
+                .contains("failed unexpectedly", "no/such/Signer"));
 
         seeds.error = null;
 

@@ -1,7 +1,7 @@
 package io.scrimplb.membership.transport;
 
-import io.scrimplb.testing.TestSize;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -19,6 +19,7 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.Credentials;
+import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -225,7 +226,7 @@ public final class RawPeer implements AutoCloseable {
      * closes the connection, so also check the refusal or a counter.
      */
     public boolean closesPromptly(int millis) throws InterruptedException {
-        return closes(TestSize.of(PATIENCE_MILLIS, millis));
+        return closes(Patience.onQuietMachine(millis));
     }
 
     /** Waits for the other side to close. */

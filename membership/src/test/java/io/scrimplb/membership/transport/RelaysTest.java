@@ -1,11 +1,9 @@
 package io.scrimplb.membership.transport;
 
-import static org.junit.jupiter.api.Assertions.assertTimeout;
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MembershipSpec;
@@ -14,6 +12,7 @@ import io.scrimplb.membership.transport.RelayFrame.Type;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,6 +31,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Two load balancers that cannot connect to each other, and a backend with a join token that is their relay. */
@@ -275,14 +275,11 @@ class RelaysTest {
     }
 
     private void relayUntil(Callable<Boolean> condition) {
-        await()
-                .pollInSameThread()
-                .pollInterval(Duration.ofMillis(10))
-                .until(() -> {
-                    pass(atOne, id(one), tamper, atTwo);
-                    pass(atTwo, id(two), List::of, atOne);
-                    return condition.call();
-                });
+        await().pollInSameThread().pollInterval(Duration.ofMillis(10)).until(() -> {
+            pass(atOne, id(one), tamper, atTwo);
+            pass(atTwo, id(two), List::of, atOne);
+            return condition.call();
+        });
     }
 
     private void pass(RawPeer from, UUID sender, Function<RelayFrame, List<RelayFrame>> change, RawPeer to)

@@ -108,7 +108,8 @@ class BackPressureTest {
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
             if (exchange.target().equals("/slow")) {
                 try {
-                    assertThat(answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+                    assertThat(answer.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                            .isTrue();
                 } catch (InterruptedException e) {
                     throw new IOException(e);
                 }

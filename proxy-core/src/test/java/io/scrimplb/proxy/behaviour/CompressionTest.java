@@ -226,8 +226,7 @@ class CompressionTest {
                         client.head("GET / HTTP/1.1", "Host: a.test", accept).responseHead();
                 assertThat(decoder(head, client.body("GET", head)).read()).isEqualTo('a');
             }
-            await()
-                    .until(() -> budget.used(MemoryBudget.Area.HEAP) > Footprint.GZIP + Footprint.ZSTD);
+            await().until(() -> budget.used(MemoryBudget.Area.HEAP) > Footprint.GZIP + Footprint.ZSTD);
             first.reset();
             second.reset();
         } finally {

@@ -51,7 +51,8 @@ class CurlTest {
     }
 
     private String curl(String target, String... arguments) throws Exception {
-        List<String> command = new ArrayList<>(List.of("curl", "--silent", "--show-error", "--max-time", Long.toString(PATIENCE.toSeconds())));
+        List<String> command = new ArrayList<>(
+                List.of("curl", "--silent", "--show-error", "--max-time", Long.toString(PATIENCE.toSeconds())));
         command.addAll(List.of(arguments));
         command.add("http://127.0.0.1:" + proxy.web().getPort() + target);
         Path output = directory.resolve("output");

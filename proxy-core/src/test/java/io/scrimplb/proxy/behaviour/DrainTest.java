@@ -73,10 +73,8 @@ class DrainTest {
     }
 
     private void awaitRefused(InetSocketAddress address) {
-        await()
-                .untilAsserted(() -> assertThatThrownBy(
-                                () -> RawClient.connect(address).close())
-                        .isInstanceOf(UncheckedIOException.class));
+        await().untilAsserted(() ->
+                assertThatThrownBy(() -> RawClient.connect(address).close()).isInstanceOf(UncheckedIOException.class));
     }
 
     @Test
@@ -216,7 +214,8 @@ class DrainTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         slowRequest();
 
-        assertThat(drain(Duration.ofSeconds(1)).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isFalse();
+        assertThat(drain(Duration.ofSeconds(1)).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isFalse();
         answer.countDown();
     }
 

@@ -96,7 +96,8 @@ class EarlyAnswerTest {
                 : "https://127.0.0.1:" + proxy.web().getPort();
         List<String> statuses = new ArrayList<>();
         for (int i = 0; i < CURL_RUNS; i++) {
-            ProcessBuilder curl = new ProcessBuilder("curl", "-sSk", version, "--max-time", Long.toString(PATIENCE.toSeconds()), "-H", "Expect:", url);
+            ProcessBuilder curl = new ProcessBuilder(
+                    "curl", "-sSk", version, "--max-time", Long.toString(PATIENCE.toSeconds()), "-H", "Expect:", url);
             curl.command().addAll(List.of("--data-binary", "@" + upload, "-o", "/dev/null", "-w", "%{http_code}"));
             Process running = curl.redirectErrorStream(true).start();
             statuses.add(new String(running.getInputStream().readAllBytes(), StandardCharsets.UTF_8));

@@ -84,7 +84,9 @@ class ForeignHttp2Test {
     void curlGetsAndPutsByEitherVersion() throws Exception {
         Prerequisite.program("curl");
         for (String version : new String[] {"--http1.1", "--http2-prior-knowledge"}) {
-            String[] curl = {"curl", "--silent", "--show-error", "--fail", "--max-time", Long.toString(PATIENCE.toSeconds()), version};
+            String[] curl = {
+                "curl", "--silent", "--show-error", "--fail", "--max-time", Long.toString(PATIENCE.toSeconds()), version
+            };
 
             assertThat(run(with(curl, url("/says"), "--header", "Host: a.test")))
                     .isEqualTo("HTTP/2.0 GET a.test");

@@ -92,12 +92,16 @@ final class GrpcByTlsTest {
         CountDownLatch left = new CountDownLatch(CALLS);
         // After this, the client knows how many streams it may open.
         assertThat(ClientCalls.blockingUnaryCall(
-                        channel, ECHO, CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS), "first"))
+                        channel,
+                        ECHO,
+                        CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS),
+                        "first"))
                 .isEqualTo("first");
 
         for (int i = 0; i < CALLS; i++) {
             ClientCalls.asyncUnaryCall(
-                    channel.newCall(ECHO, CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)),
+                    channel.newCall(
+                            ECHO, CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)),
                     "hello " + i,
                     new StreamObserver<>() {
                         @Override

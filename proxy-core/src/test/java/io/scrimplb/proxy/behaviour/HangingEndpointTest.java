@@ -90,12 +90,14 @@ final class HangingEndpointTest {
         Duration limit = delay.added(Duration.ofSeconds(4));
         assertThat(times).allSatisfy(time -> assertThat(time).isLessThan(limit));
         assertThat(got).hasValueBetween(1, 3);
-        await().atMost(Duration.ofSeconds(10)).until(() -> !proxy.server().failing().isEmpty());
+        await().atMost(Duration.ofSeconds(10))
+                .until(() -> !proxy.server().failing().isEmpty());
         assertThat(proxy.server().failing()).extracting(FailingEndpoint::reason).containsExactly(EjectionReason.SILENT);
 
         hangs = false;
         release.countDown();
-        await().atMost(Duration.ofSeconds(10)).until(() -> proxy.server().failing().isEmpty());
+        await().atMost(Duration.ofSeconds(10))
+                .until(() -> proxy.server().failing().isEmpty());
         got.set(0);
         send(6);
         assertThat(got).hasValue(2);

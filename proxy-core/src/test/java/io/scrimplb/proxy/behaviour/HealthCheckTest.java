@@ -75,8 +75,7 @@ class HealthCheckTest {
     }
 
     private void awaitUnhealthy(int count) {
-        await()
-                .pollInterval(INTERVAL)
+        await().pollInterval(INTERVAL)
                 .untilAsserted(() -> assertThat(unhealthy()).hasSize(count));
     }
 

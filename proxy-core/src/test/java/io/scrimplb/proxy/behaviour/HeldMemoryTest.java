@@ -40,15 +40,13 @@ class HeldMemoryTest {
     final ProxyFixture proxy = new ProxyFixture();
 
     private void awaitHeld(long atLeast) {
-        await()
-                .untilAsserted(() ->
-                        assertThat(proxy.server().memory().used(Area.BUFFERS)).isGreaterThanOrEqualTo(atLeast));
+        await().untilAsserted(() ->
+                assertThat(proxy.server().memory().used(Area.BUFFERS)).isGreaterThanOrEqualTo(atLeast));
     }
 
     private void awaitNothingHeld() {
-        await()
-                .untilAsserted(() ->
-                        assertThat(proxy.server().memory().used(Area.BUFFERS)).isZero());
+        await().untilAsserted(() ->
+                assertThat(proxy.server().memory().used(Area.BUFFERS)).isZero());
     }
 
     @Test
@@ -132,7 +130,8 @@ class HeldMemoryTest {
     @Test
     @Tag(Part.TIMING)
     void aRefusedUploadHoldsNothingWhileItsRestIsDiscarded() throws IOException {
-        CompletableFuture<Void> refuse = new CompletableFuture<Void>().orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        CompletableFuture<Void> refuse =
+                new CompletableFuture<Void>().orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         Socket socket = securePort(HttpEndpoint.start(exchange -> {
             refuse.join();
             exchange.raw("HTTP/1.1 413 Content Too Large\r\nContent-Length: 0\r\nConnection: close\r\n\r\n");
@@ -172,9 +171,8 @@ class HeldMemoryTest {
     void anHpackTableCountsWithWhatIsInIt() throws IOException {
         proxy.start(SpecBuilder.webTo(proxy.with(HttpEndpoint.named("app")).address()));
         H2Client client = proxy.with(H2Client.connect(proxy.web()));
-        await()
-                .untilAsserted(() ->
-                        assertThat(proxy.server().memory().used(Area.HEAP)).isBetween(5_000L, 10_000L));
+        await().untilAsserted(() ->
+                assertThat(proxy.server().memory().used(Area.HEAP)).isBetween(5_000L, 10_000L));
 
         byte[] tinyEntries = "@\1a\1b".repeat(120).getBytes(StandardCharsets.US_ASCII);
         client.send(H2Frame.headers(client.newStream(), true, tinyEntries));

@@ -394,10 +394,7 @@ class HoldTest {
     }
 
     private static void until(Callable<Boolean> condition) {
-        await()
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(10))
-                .until(condition);
+        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(10)).until(condition);
     }
 
     private RawResponse get(String target) throws IOException {

@@ -115,7 +115,8 @@ class Http2FlowTest {
 
         client.send(H2Frame.reset(stream, H2Frame.CANCEL));
 
-        assertThat(gone.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS)).isTrue();
+        assertThat(gone.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS))
+                .isTrue();
         proxy.awaitNothingInFlight();
         assertThat(client.fetch("a.test", "/quick").text()).isEqualTo("quick");
     }
@@ -134,7 +135,8 @@ class Http2FlowTest {
 
         client.abort();
 
-        assertThat(gone.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS)).isTrue();
+        assertThat(gone.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS))
+                .isTrue();
         for (int i = 0; i < 3; i++) {
             assertThat(log.next().error()).isEqualTo(ErrorCause.CLIENT_ABORTED);
         }
@@ -347,7 +349,8 @@ class Http2FlowTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         H2Client client = client().answeringNothing();
         int stream = client.get("a.test", "/");
-        assertThat(arrived.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS)).isTrue();
+        assertThat(arrived.await(PATIENCE_MILLIS, java.util.concurrent.TimeUnit.MILLISECONDS))
+                .isTrue();
 
         proxy.swap(SpecBuilder.bare().upstream("app", endpoint.address()));
 

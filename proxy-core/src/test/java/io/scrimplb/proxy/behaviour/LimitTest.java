@@ -137,12 +137,14 @@ class LimitTest {
         slow.head(head);
         AtomicInteger sent = new AtomicInteger();
 
-        await().atMost(Duration.ofSeconds(5)).pollInterval(Duration.ofMillis(50)).until(() -> {
-            slow.send("x".repeat(25));
-            sent.addAndGet(25);
-            trickling.send("x");
-            return errors(ErrorCause.CLIENT_TIMEOUT) == 1;
-        });
+        await().atMost(Duration.ofSeconds(5))
+                .pollInterval(Duration.ofMillis(50))
+                .until(() -> {
+                    slow.send("x".repeat(25));
+                    sent.addAndGet(25);
+                    trickling.send("x");
+                    return errors(ErrorCause.CLIENT_TIMEOUT) == 1;
+                });
 
         assertThat(trickling.response().status()).isEqualTo(408);
         slow.send("x".repeat(10_000 - sent.get()));

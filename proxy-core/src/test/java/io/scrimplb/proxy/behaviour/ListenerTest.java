@@ -82,10 +82,8 @@ class ListenerTest {
         proxy.swap(webTo("a").revision(2));
 
         assertThat(proxy.server().boundListeners()).doesNotContainKey("more");
-        await()
-                .untilAsserted(
-                        () -> assertThatThrownBy(() -> RawClient.connect(gone).close())
-                                .isInstanceOf(UncheckedIOException.class));
+        await().untilAsserted(() ->
+                assertThatThrownBy(() -> RawClient.connect(gone).close()).isInstanceOf(UncheckedIOException.class));
         answer.countDown();
         assertThat(waiting.response().text()).isEqualTo("in peace");
         assertThat(answer(SpecBuilder.WEB, "a.test")).isEqualTo("a");
@@ -122,10 +120,8 @@ class ListenerTest {
 
         assertThat(proxy.web().getPort()).isEqualTo(free);
         assertThat(answer(SpecBuilder.WEB, "a.test")).isEqualTo("a");
-        await()
-                .untilAsserted(
-                        () -> assertThatThrownBy(() -> RawClient.connect(before).close())
-                                .isInstanceOf(UncheckedIOException.class));
+        await().untilAsserted(() ->
+                assertThatThrownBy(() -> RawClient.connect(before).close()).isInstanceOf(UncheckedIOException.class));
     }
 
     @Test

@@ -40,7 +40,8 @@ class MaintenanceTest {
 
         assertThat(page.status()).isEqualTo(503);
         assertThat(page.head().value("X-Scrimp-Error")).isEqualTo("maintenance");
-        assertThat(Long.parseLong(page.head().value("Retry-After"))).isBetween(Duration.between(Instant.now(), end).toSeconds() - 1, 601L);
+        assertThat(Long.parseLong(page.head().value("Retry-After")))
+                .isBetween(Duration.between(Instant.now(), end).toSeconds() - 1, 601L);
         assertThat(page.text()).contains("<p>back at &quot;noon&quot; &lt;b&gt;&amp; better&lt;/b&gt;</p>");
         assertThat(json.text()).contains("\"message\":\"back at \\\"noon\\\" <b>& better</b>\"");
         assertThat(endpoint.requests()).isZero();
@@ -50,8 +51,7 @@ class MaintenanceTest {
     void itEndsByItself() throws Exception {
         start("", Optional.of(Instant.now().plusMillis(300)));
 
-        await()
-                .until(() -> proxy.client().get("a.test", "/").status() == 200);
+        await().until(() -> proxy.client().get("a.test", "/").status() == 200);
     }
 
     @ParameterizedTest

@@ -318,8 +318,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     void awaitPassedOn(int clients) {
         Gateway between = gateway;
         if (between != null) {
-            await("the gateway to pass everything on")
-                    .until(() -> between.hasFinished(clients));
+            await("the gateway to pass everything on").until(() -> between.hasFinished(clients));
         }
     }
 

@@ -199,9 +199,8 @@ class ProxyHeaderTest {
     void aDrainClosesATrustedPeerThatHasSaidNothing() throws Exception {
         proxy.start(trusting("127.0.0.0/8"));
         RawClient client = proxy.client();
-        await()
-                .until(() -> proxy.server().traffic().listeners().stream()
-                        .anyMatch(listener -> listener.connections() == 1));
+        await().until(() ->
+                proxy.server().traffic().listeners().stream().anyMatch(listener -> listener.connections() == 1));
 
         assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
         assertThat(client.closedWithin(PATIENCE)).isTrue();
@@ -231,8 +230,7 @@ class ProxyHeaderTest {
         proxy.client().send("PR").halfClose();
         proxy.client().send(V2_SIGNATURE).reset();
 
-        await()
-                .until(() -> proxy.server().traffic().listeners().stream()
-                        .allMatch(listener -> listener.connections() == 0));
+        await().until(() ->
+                proxy.server().traffic().listeners().stream().allMatch(listener -> listener.connections() == 0));
     }
 }

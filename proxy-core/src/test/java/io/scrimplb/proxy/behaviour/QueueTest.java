@@ -196,7 +196,8 @@ final class QueueTest {
         Condition admin =
                 new Condition(List.of(), List.of("/admin"), List.of(), List.of(), List.of(), List.of(), Map.of());
         FilterSpec closed = new ConditionalSpec(admin, List.of(), new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, ""));
-        proxy.start(SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, NEVER)).filters(closed));
+        proxy.start(
+                SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, NEVER)).filters(closed));
         RawClient client = sent("/");
         awaitActive(1);
 

@@ -345,15 +345,13 @@ final class QuicTest {
         QuicPeer.Call upload = client.open("POST", HOST, "/wait");
         ChannelFuture sent = upload.send(BodyBytes.of(3, size));
 
-        await()
-                .until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) > H2Limits.STREAM_WINDOW_BYTES);
+        await().until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) > H2Limits.STREAM_WINDOW_BYTES);
         assertThat(client.get(HOST, "/").status()).isEqualTo(200);
         assertThat(sent.isDone()).isFalse();
 
         release.complete(null);
         assertThat(upload.end().text()).isEqualTo(BodyBytes.digest(3, size));
-        await()
-                .until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) < H2Limits.STREAM_WINDOW_BYTES);
+        await().until(() -> proxy.server().memory().used(MemoryBudget.Area.BUFFERS) < H2Limits.STREAM_WINDOW_BYTES);
     }
 
     @Test
@@ -486,8 +484,7 @@ final class QuicTest {
         CompletableFuture<Boolean> stopped =
                 CompletableFuture.supplyAsync(() -> proxy.server().drain(PATIENCE, false));
 
-        await().during(Duration.ofSeconds(1))
-                .until(() -> client.goAways().isEmpty());
+        await().during(Duration.ofSeconds(1)).until(() -> client.goAways().isEmpty());
         release.complete(null);
         assertThat(call.text()).isEqualTo(BodyBytes.digest(0, 0));
         assertThat(stopped.get()).isTrue();

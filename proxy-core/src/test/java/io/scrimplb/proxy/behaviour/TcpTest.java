@@ -168,7 +168,9 @@ class TcpTest {
             }
         });
 
-        assertThat(received).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(BodyBytes.digest(SEED, size));
+        assertThat(received)
+                .isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isEqualTo(BodyBytes.digest(SEED, size));
     }
 
     @EveryTransport
@@ -224,7 +226,8 @@ class TcpTest {
         AcceptingSocket stopping =
                 proxy.with(AcceptingSocket.start("stopping", BodyBytes.SMALL_SOCKET_BUFFER, (socket, number) -> {
                     try {
-                        assertThat(read.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+                        assertThat(read.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                                .isTrue();
                     } catch (InterruptedException e) {
                         throw new IOException(e);
                     }
@@ -245,7 +248,8 @@ class TcpTest {
 
         assertThat(Plateau.of(written)).isLessThan(Plateau.UPLOAD_HELD_AT_MOST);
         read.countDown();
-        assertThat(received.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
+        assertThat(received.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
     }
 
     @Test

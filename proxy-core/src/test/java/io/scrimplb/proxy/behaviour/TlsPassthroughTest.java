@@ -75,7 +75,8 @@ class TlsPassthroughTest {
             });
             byte[] received = client.exactly(BYTES);
 
-            assertThat(BodyBytes.digest(new ByteArrayInputStream(received))).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
+            assertThat(BodyBytes.digest(new ByteArrayInputStream(received)))
+                    .isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         }
         proxy.awaitNothingInFlight();
     }

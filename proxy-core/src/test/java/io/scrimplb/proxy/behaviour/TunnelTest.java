@@ -185,22 +185,21 @@ final class TunnelTest {
     void aLostTunnelCutsItsResponsesVisiblyAndComesBack() throws Exception {
         backend();
         proxy.swap(SpecBuilder.webTo(application(exchange -> {
-                    if (exchange.target().equals("/endless")) {
-                        // Such a body ends with its connection, so a clean close would make it look whole.
-                        exchange.raw("HTTP/1.1 200 OK\r\n\r\nbegun");
-                        exchange.connectionEnded();
-                    } else {
-                        exchange.send(200, "home");
-                    }
-                })));
+            if (exchange.target().equals("/endless")) {
+                // Such a body ends with its connection, so a clean close would make it look whole.
+                exchange.raw("HTTP/1.1 200 OK\r\n\r\nbegun");
+                exchange.connectionEnded();
+            } else {
+                exchange.send(200, "home");
+            }
+        })));
         RawClient client = proxy.client().head("GET /endless HTTP/1.1", "Host: a.test");
         MessageHead head = client.responseHead();
 
         tunnel.cut();
 
         assertThatThrownBy(() -> client.body("GET", head).readAllBytes()).isInstanceOf(IOException.class);
-        await()
-                .pollInSameThread()
+        await().pollInSameThread()
                 .until(() -> proxy.client().get("a.test", "/").text().equals("home"));
     }
 
@@ -270,12 +269,12 @@ final class TunnelTest {
         CountDownLatch asked = new CountDownLatch(1);
         CompletableFuture<Boolean> answer = new CompletableFuture<>();
         proxy.swap(SpecBuilder.webTo(application(exchange -> {
-                    if (exchange.target().equals("/slow")) {
-                        asked.countDown();
-                        answer.join();
-                    }
-                    exchange.send(200, exchange.target());
-                })));
+            if (exchange.target().equals("/slow")) {
+                asked.countDown();
+                answer.join();
+            }
+            exchange.send(200, exchange.target());
+        })));
         RawClient slow = proxy.client().head("GET /slow HTTP/1.1", "Host: a.test");
         asked.await();
         // Leaves a kept connection, which must not hold the tunnel open.

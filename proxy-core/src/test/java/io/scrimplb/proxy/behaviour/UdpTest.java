@@ -59,10 +59,7 @@ class UdpTest {
     }
 
     static void until(String what, Callable<Boolean> condition) {
-        await(what)
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(20))
-                .until(condition);
+        await(what).pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(20)).until(condition);
     }
 
     ListenerCounters counters() {

@@ -578,8 +578,7 @@ class VersionPairsTest {
         swapped.countDown();
 
         assertThat(client.response().text()).isEqualTo("old");
-        await()
-                .untilAsserted(() ->
-                        assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("new"));
+        await().untilAsserted(() ->
+                assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("new"));
     }
 }

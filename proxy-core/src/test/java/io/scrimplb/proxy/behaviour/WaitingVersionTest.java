@@ -98,8 +98,9 @@ class WaitingVersionTest {
     @Test
     void aBusyOldVersionDoesNotLetItIn() throws IOException {
         CompletableFuture<Void> ended = new CompletableFuture<>();
-        start(proxy.with(HttpEndpoint.start(
-                exchange -> ended.completeOnTimeout(null, PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join())));
+        start(proxy.with(
+                HttpEndpoint.start(exchange -> ended.completeOnTimeout(null, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+                        .join())));
         try {
             proxy.client().head("GET / HTTP/1.1", "Host: a.test");
 

@@ -62,13 +62,12 @@ class WebSocketTest {
 
         assertThat(client.exchange(BodyBytes.of(1, 100_000))).hasSize(100_000);
 
-        await()
-                .untilAsserted(() -> assertThat(proxy.server().traffic().applications())
-                        .anySatisfy(usage -> {
-                            assertThat(usage.requests()).isEqualTo(1);
-                            assertThat(usage.bytesIn()).isBetween(100_000L, 102_000L);
-                            assertThat(usage.bytesOut()).isBetween(100_000L, 102_000L);
-                        }));
+        await().untilAsserted(() -> assertThat(proxy.server().traffic().applications())
+                .anySatisfy(usage -> {
+                    assertThat(usage.requests()).isEqualTo(1);
+                    assertThat(usage.bytesIn()).isBetween(100_000L, 102_000L);
+                    assertThat(usage.bytesOut()).isBetween(100_000L, 102_000L);
+                }));
         assertThat(client.open()).isTrue();
     }
 

@@ -48,12 +48,14 @@ final class H2ResourcesTest {
                 h2.dirty(failing);
                 h2.dirty(other);
             });
-            assertThat(failing.aborted.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+            assertThat(failing.aborted.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                    .isTrue();
             for (int turn = 0; turn < 3; turn++) {
                 loop.executor().submit(() -> h2.dirty(other)).await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
             }
 
-            assertThat(other.flushed.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+            assertThat(other.flushed.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                    .isTrue();
             assertThat(failing.flushed.getCount())
                     .as("of four flushes, one came")
                     .isEqualTo(3);

@@ -25,8 +25,9 @@ public final class WebSocketClient implements AutoCloseable {
 
     private WebSocketClient(HttpClient client, InetSocketAddress address, String path) throws Exception {
         URI uri = URI.create("ws://localhost:" + address.getPort() + path);
-        this.socket =
-                client.newWebSocketBuilder().buildAsync(uri, new Listener()).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        this.socket = client.newWebSocketBuilder()
+                .buildAsync(uri, new Listener())
+                .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     public static WebSocketClient connect(HttpClient client, InetSocketAddress address, String path) throws Exception {

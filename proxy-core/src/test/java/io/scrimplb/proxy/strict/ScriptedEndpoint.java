@@ -67,14 +67,11 @@ final class ScriptedEndpoint implements AutoCloseable {
 
     /** Waits until a request's head has arrived. */
     void awaitHead() {
-        await()
-                .pollDelay(Duration.ZERO)
-                .pollInterval(Duration.ofMillis(1))
-                .until(() -> {
-                    synchronized (connections) {
-                        return connections.stream().anyMatch(connection -> connection.heads > 0);
-                    }
-                });
+        await().pollDelay(Duration.ZERO).pollInterval(Duration.ofMillis(1)).until(() -> {
+            synchronized (connections) {
+                return connections.stream().anyMatch(connection -> connection.heads > 0);
+            }
+        });
     }
 
     /** Closes all connections and waits until the proxy has closed them too. After that, nothing more can arrive. */

@@ -71,9 +71,7 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     /** With this timeout for clients that make no progress. */
     static StrictProxy withClientIdle(Duration limit) {
         return new StrictProxy(
-                LimitSpec.defaults(),
-                new TimeoutSpec(limit, limit, NEVER, NEVER, NEVER, NEVER),
-                Transport.AUTO);
+                LimitSpec.defaults(), new TimeoutSpec(limit, limit, NEVER, NEVER, NEVER, NEVER), Transport.AUTO);
     }
 
     /** Starts at once. The caller closes it. */

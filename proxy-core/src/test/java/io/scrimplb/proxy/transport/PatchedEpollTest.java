@@ -97,7 +97,8 @@ class PatchedEpollTest {
                     })
                     .sync();
 
-            assertThat(connectedBeforeTimers.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
+            assertThat(connectedBeforeTimers.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                    .isTrue();
         }
     }
 

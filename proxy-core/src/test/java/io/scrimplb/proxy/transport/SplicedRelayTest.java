@@ -214,7 +214,8 @@ class SplicedRelayTest {
         CompletableFuture<String> sent = sending(client, BULK);
 
         assertThat(BodyBytes.digest(stream(client))).isEqualTo(BodyBytes.digest(SEED + 1, BULK));
-        assertThat(heard.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
+        assertThat(heard.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isEqualTo(sent.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.CLOSED);
     }
 
@@ -230,7 +231,8 @@ class SplicedRelayTest {
         RawClient client = connectNarrow(rig);
 
         assertThat(BodyBytes.digest(stream(client))).isEqualTo(BodyBytes.digest(SEED, BULK));
-        assertThat(sending(client, BULK).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(heard.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
+        assertThat(sending(client, BULK).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isEqualTo(heard.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.CLOSED);
     }
 
@@ -381,7 +383,8 @@ class SplicedRelayTest {
         });
 
         assertThat(BodyBytes.digest(stream(first))).isEqualTo(sentFirst.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
-        assertThat(got.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isEqualTo(sentSecond.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
+        assertThat(got.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isEqualTo(sentSecond.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS));
         await().until(() -> one.open() == 0);
     }
 

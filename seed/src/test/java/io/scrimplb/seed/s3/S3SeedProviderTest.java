@@ -1,7 +1,5 @@
 package io.scrimplb.seed.s3;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -24,6 +22,7 @@ import io.scrimplb.seed.SeedSnapshot;
 import io.scrimplb.seed.SeedVersion;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -35,6 +34,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -171,8 +171,7 @@ final class S3SeedProviderTest {
                         new PushSchedule(Duration.ofSeconds(60), Duration.ZERO),
                         (type, result) -> {})
                 .orElseThrow();
-        await()
-                .until(() -> publisher.status().lastSuccess().isPresent());
+        await().until(() -> publisher.status().lastSuccess().isPresent());
         publisher.close();
         assertThat(provider.seeds()).hasSize(1);
     }
