@@ -1,21 +1,23 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Hosts that get their address late or another one, and a path on which not every packet arrives. */
-@Slow
+@Tag(Part.NETWORK)
 class AddressesIT {
     private static final int LISTEN = 8080;
     private static final String NEW_ADDRESS = Fabric.PUBLIC + "77";
@@ -90,7 +92,7 @@ class AddressesIT {
         Waiting.until("routed as before", () -> answer().equals("a"));
         member("host1", "backend", "--join", NEW_ADDRESS, "--app", "news=8082,news.test@" + LISTEN);
         Waiting.until("a newcomer is routed", () -> answer("news.test", 2).equals("b"));
-        assertThat(answer("shop.test", Scrimp.PATIENCE.toSeconds())).isEqualTo("a");
+        assertThat(answer("shop.test", PATIENCE.toSeconds())).isEqualTo("a");
     }
 
     @Test

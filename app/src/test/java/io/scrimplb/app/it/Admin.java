@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
@@ -18,6 +20,17 @@ final class Admin {
 
     int port() {
         return port;
+    }
+
+    /**
+     * Waits until the load balancer behind this address has started all its features. It may still be unready, for example
+     * because the load balancer of another test holds the default listen port.
+     */
+    void awaitStarted(Scrimp process) {
+        Waiting.until(
+                "the load balancer has started",
+                () -> !process.isAlive() || !get("/readyz").body().strip().equals("starting"));
+        assertThat(process.isAlive()).as(process::report).isTrue();
     }
 
     JsonNode status() throws IOException {

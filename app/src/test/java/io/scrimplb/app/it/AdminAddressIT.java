@@ -1,12 +1,13 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -18,6 +19,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How commands reach a process, and that clients never reach an admin address. */
 @EnabledOnOs(OS.LINUX)
-@Slow
+@Tag(Part.SCENARIOS)
 class AdminAddressIT {
 
     private static final String TOKEN = "a-token-that-nobody-guesses";
@@ -152,7 +154,7 @@ class AdminAddressIT {
     /** What a client gets who asks for the status, as if it were on this machine. */
     private static String ask(int port) throws IOException {
         try (Socket client = new Socket(InetAddress.getLoopbackAddress(), port)) {
-            client.setSoTimeout((int) Scrimp.PATIENCE.toMillis());
+            client.setSoTimeout(PATIENCE_MILLIS);
             try {
                 client.getOutputStream()
                         .write("GET /api/v1/status HTTP/1.1\r\nHost: 127.0.0.1\r\nConnection: close\r\n\r\n"

@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,12 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Servers that announce an application with curl to one of two load balancers, as the page about it says. */
-@Slow
+@Tag(Part.NETWORK)
 class AnnouncementIT {
     private static final Path PAGE = Path.of("docs/how-to/announce-without-agent.md");
     private static final int REQUESTS = 20;

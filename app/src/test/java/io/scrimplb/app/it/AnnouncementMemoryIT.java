@@ -1,10 +1,11 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -23,6 +24,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Announcements cannot fill the heap of a load balancer with the packaged options for 128m. {@code -Dscrimp.hostile.seconds=20} makes the
  * loads last longer.
  */
-@Slow
+@Tag(Part.FLOODS)
 class AnnouncementMemoryIT {
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("scrimp.hostile.seconds", 1));
     private static final int SENDERS = 16;
@@ -69,7 +71,7 @@ class AnnouncementMemoryIT {
         return client.send(
                 HttpRequest.newBuilder(URI.create(
                                 "http://127.0.0.1:" + balancer.admin().port() + "/api/v1/" + path))
-                        .timeout(Scrimp.PATIENCE)
+                        .timeout(PATIENCE)
                         .PUT(HttpRequest.BodyPublishers.ofString(body))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());

@@ -9,7 +9,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,12 +19,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backends and children that are told nothing about tunnels, on public addresses. Their applications listen on 127.0.0.1. */
-@Slow
+@Tag(Part.NETWORK)
 class AnywhereIT {
     private static final String CLIENT = "127.0.0.77";
     private static final int CLUSTER_PORT = 9999;

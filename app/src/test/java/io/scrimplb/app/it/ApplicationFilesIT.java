@@ -2,14 +2,17 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Whoever may write an application's file may deploy an application, and see nothing else that the agent can read. */
+@Tag(Part.SCENARIOS)
 class ApplicationFilesIT {
     private static final String SECRET = "s3cret-of-the-agent";
 

@@ -1,13 +1,16 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CountDownLatch;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,7 +44,7 @@ class ApplicationSettingsIT {
     /** The whole response to a client that accepts zstd and gzip. */
     private String get(String path) throws IOException {
         try (Socket client = new Socket("127.0.0.1", port)) {
-            client.setSoTimeout((int) Scrimp.PATIENCE.toMillis());
+            client.setSoTimeout(PATIENCE_MILLIS);
             client.getOutputStream()
                     .write(("GET " + path
                                     + " HTTP/1.1\r\nHost: a.test\r\nAccept-Encoding: gzip, zstd\r\nConnection: close\r\n\r\n")
@@ -82,6 +85,7 @@ class ApplicationSettingsIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void withoutTheNativeLibraryGzipServes() throws Exception {
         String address = "127.0.0.1:" + application();
         Scrimp balancer = new Site(rig, directory)

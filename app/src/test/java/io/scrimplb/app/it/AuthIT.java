@@ -7,7 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.cli.ExitCode;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,7 +123,7 @@ class AuthIT {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void wrongPasswordsLeadToABanIfThatIsTurnedOn() throws Exception {
         int port = Ports.listen();
         ObjectNode settings = json("""
@@ -150,6 +151,7 @@ class AuthIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void aPasswordIsNoArgument() throws Exception {
         Scrimp command = rig.scrimp("hash-password", "hunter2").run();
 

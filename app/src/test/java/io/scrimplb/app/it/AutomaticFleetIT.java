@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +20,7 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * All parts together, each on a host of its own: two name servers behind a virtual IP, three load balancers with orchestrators, PostgreSQL,
  * Prometheus and a client. The backends share a host.
  */
-@Slow
+@Tag(Part.PROGRAMS)
 class AutomaticFleetIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ZONE = "lb.example.com";

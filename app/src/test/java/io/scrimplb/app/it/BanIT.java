@@ -3,7 +3,6 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.stream.Stream;
@@ -12,7 +11,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for bans, at two load balancers. */
-@Slow
 class BanIT {
     private static final String HOST = "blog.example.com";
 
@@ -49,7 +47,7 @@ class BanIT {
         two.process().awaitExit();
         one.process().kill();
         Site.Balancer again = site.again(two);
-        again.process().awaitLog("load balancer ready");
+        again.admin().awaitStarted(again.process());
 
         run(again, "{\"address\":\"127.0.0.1\"", "bans", "--json");
         assertThat(serves(port)).isFalse();

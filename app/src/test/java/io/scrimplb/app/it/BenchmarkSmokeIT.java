@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The benchmark in its quick mode against nginx. A machine that builds is no place to measure, so this finds only what
  * is absurd: twice nginx's work.
  */
-@Slow
+@Tag(Part.TIMING)
 class BenchmarkSmokeIT {
     private static final Path DIRECTORY =
             Path.of("..", "proxy-core", "bench").toAbsolutePath().normalize();

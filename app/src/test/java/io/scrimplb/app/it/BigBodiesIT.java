@@ -3,8 +3,8 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
-import io.scrimplb.testing.Slow;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -21,12 +21,13 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Bodies far bigger than the memory of the load balancer: they pass, and they wait where they must. */
-@Slow
+@Tag(Part.FLOODS)
 class BigBodiesIT {
     private static final long MEGABYTE = 1L << 20;
 

@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -8,7 +10,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -16,11 +18,12 @@ import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Two load balancers and a backend with a join token, each in a network namespace, and one broken link at a time. */
-@Slow
+@Tag(Part.NETWORK)
 class BrokenLinkIT {
     private static final Duration HEALED = Duration.ofSeconds(5);
 
@@ -92,7 +95,7 @@ class BrokenLinkIT {
         Awaitility.await()
                 .pollInterval(Duration.ofMillis(500))
                 .during(STEADY)
-                .atMost(Scrimp.PATIENCE)
+                .atMost(PATIENCE)
                 .until(() ->
                         together() && answer("lb1").equals("a") && answer("lb2").equals("a"));
         assertHealsSoon("lb1");
@@ -125,7 +128,7 @@ class BrokenLinkIT {
 
     private void startBackend() throws IOException {
         JoinToken token = JoinToken.create(
-                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plusSeconds(Rig.TEST_SECONDS));
+                secret, Role.BACKEND, Claims.UNLIMITED, Instant.now().plus(NEVER));
         member("web", 11, "backend", "--app", "shop=8081,shop.test@8080")
                 .environment("SCRIMP_JOIN_TOKEN", token.reveal())
                 .start();

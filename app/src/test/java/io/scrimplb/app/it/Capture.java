@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.Prerequisite;
@@ -57,7 +58,7 @@ final class Capture implements AutoCloseable {
                 "tcp portrange 9999-10100"));
         Process started = new ProcessBuilder(command).redirectErrorStream(true).start();
         Output said = new Output(started.getInputStream(), "tcpdump");
-        assertThat(said.await(line -> line.contains("listening on eth0"), Scrimp.PATIENCE))
+        assertThat(said.await(line -> line.contains("listening on eth0"), PATIENCE))
                 .as("tcpdump listens")
                 .isPresent();
         return new Capture(started, file);

@@ -1,10 +1,11 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import java.util.Random;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -33,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
  * <p>{@code -Dscrimp.chaos.rounds=N} repeats all faults in random order.
  */
 @Timeout(3600)
-@Slow
+@Tag(Part.NETWORK)
 class ChaosIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int ROUNDS = Integer.getInteger("scrimp.chaos.rounds", 1);
@@ -327,6 +329,6 @@ class ChaosIT {
     private String ask(String host, String path) throws Exception {
         // The time for an answer is not tested here, and the first scrape loads many classes.
         return fabric.output(
-                host, "curl", "-s", "-m", "" + Scrimp.PATIENCE.toSeconds(), "http://127.0.0.1:9494" + path);
+                host, "curl", "-s", "-m", "" + PATIENCE.toSeconds(), "http://127.0.0.1:9494" + path);
     }
 }

@@ -2,16 +2,19 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Client certificates with the real jar, made by openssl as the page about logins describes it, and shown by curl. */
+@Tag(Part.PROGRAMS)
 class ClientCertificateIT {
     private static final String REQUEST = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes ";
     private static final String ANNA = "--cert anna.pem --key anna.key";

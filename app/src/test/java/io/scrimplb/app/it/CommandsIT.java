@@ -3,16 +3,17 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.certificates.TestCertificateAuthority;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands for operators, on a fleet with faults that operators know. */
-@Slow
+@Tag(Part.NETWORK)
 class CommandsIT {
     /** Runs a command in a terminal, presses q once it shows a table, and tells whether the terminal is as before. */
     private static final String IN_A_TERMINAL = """

@@ -2,16 +2,19 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How the script of the example container stops. Scripts stand in for its two programs, to send a signal at the right moment. */
+@Tag(Part.SCENARIOS)
 class ContainerScriptIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -8,8 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.containers.ScriptedEngine;
 import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -22,12 +22,12 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Endpoints with addresses of their own, from a file and from a scripted engine. All listen at the same port. */
-@Slow
 class ContainersIT {
     static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
@@ -83,6 +83,7 @@ class ContainersIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void theAddressesOfOneBackendAreServedInEveryWay() throws Exception {
         endpoint("127.0.0.1");
         endpoint("127.0.0.2");

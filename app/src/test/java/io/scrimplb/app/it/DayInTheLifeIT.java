@@ -1,11 +1,12 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Planned changes on three hosts during steady traffic: none of them fails a request. Two hosts have a load balancer, two have
  * applications. Clients come from a fourth one.
  */
-@Slow
+@Tag(Part.NETWORK)
 class DayInTheLifeIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> BALANCERS = List.of("one", "two");
@@ -182,7 +184,7 @@ class DayInTheLifeIT {
             fabric.output(host, "ip", "addr", "add", address(host) + "/24", "dev", "eth0");
         }
 
-        awaitEndpoints(List.of("one"), Scrimp.PATIENCE, "shop", "three:8081");
+        awaitEndpoints(List.of("one"), PATIENCE, "shop", "three:8081");
     }
 
     private Scrimp sessions(String host, String... applications) throws IOException {
@@ -272,7 +274,7 @@ class DayInTheLifeIT {
 
     /** Until both load balancers use exactly these. @param endpoints {@code HOST:PORT} in alphabetical order */
     private void awaitEndpoints(String application, String... endpoints) {
-        awaitEndpoints(BALANCERS, Scrimp.PATIENCE, application, endpoints);
+        awaitEndpoints(BALANCERS, PATIENCE, application, endpoints);
     }
 
     private void awaitEndpoints(List<String> balancers, Duration limit, String application, String... endpoints) {

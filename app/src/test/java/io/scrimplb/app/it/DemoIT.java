@@ -50,7 +50,7 @@ class DemoIT {
                 .allMatch(said -> said.endsWith("failed: 0."));
 
         demo.term();
-        assertThat(demo.awaitExit(Duration.ofSeconds(20))).isZero();
+        assertThat(demo.awaitExit()).isZero();
         assertThat(demo.stderr()).noneMatch(logged -> logged.contains("cluster is open") || logged.contains(" INFO "));
         assertThat(demo.hasDescendants()).isFalse();
         try (var left = Files.list(temporary)) {

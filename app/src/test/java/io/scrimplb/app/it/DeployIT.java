@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,9 +27,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -39,8 +41,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Deploys and sleep with two load balancers. The first one has the application {@code blog} itself, and the second one reaches that through
  * a tunnel. A backend has {@code shop} and the sleeper {@code wiki}.
  */
-@Timeout(3 * Rig.TEST_SECONDS)
-@Slow
+@Timeout(value = 30, unit = TimeUnit.MINUTES)
+@Tag(Part.SCENARIOS)
 class DeployIT {
     private static final int REQUESTS_PER_SECOND = 50;
     private static final int AT_ONCE = 50;

@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+
 import io.scrimplb.app.process.program.Program;
 import java.io.IOException;
 import java.time.Duration;
@@ -44,6 +46,6 @@ final class Dig {
     }
 
     private String run(Stream<String> arguments) throws IOException {
-        return Program.run(Stream.concat(command.stream(), arguments).toList(), Scrimp.PATIENCE);
+        return Program.run(Stream.concat(command.stream(), arguments).toList(), PATIENCE);
     }
 }

@@ -7,7 +7,7 @@ import io.scrimplb.app.process.StartException;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.net.DatagramPacket;
 import java.net.DatagramSocket;
 import java.net.InetAddress;
@@ -22,12 +22,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Load balancers in this process, with dig, dnsperf and Knot. */
-@Slow
+@Tag(Part.PROGRAMS)
 class DnsIT {
     private static final String ZONE = "lb.example.com";
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();

@@ -1,10 +1,13 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.NEVER;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,13 +18,13 @@ import java.util.concurrent.TimeUnit;
 import org.assertj.core.api.Assertions;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** How a load balancer ends, and what it tells about itself while it runs. */
 class DrainIT {
-    private static final Duration DRAIN = Duration.ofSeconds(30);
     private static final List<String> ACCESS_LOG_FIELDS = List.of(
             "ts",
             "app",
@@ -71,10 +74,11 @@ class DrainIT {
 
     @BeforeEach
     void start() throws Exception {
+        rig.closing(released::countDown);
         TestEndpoint origin = rig.closing(TestEndpoint.of((request, in, out) -> {
             if (request.target().equals("/slow")) {
                 asked.countDown();
-                released.await(60, TimeUnit.SECONDS);
+                released.await();
             }
             TestEndpoint.reply(out, "done");
         }));
@@ -83,7 +87,8 @@ class DrainIT {
         Site site = new Site(rig, directory);
         balancer = site.balancer(config -> {
             ObjectNode own = config.putObject("load-balancer-config");
-            own.putObject("timeouts").put("drain", DRAIN.toSeconds() + "s");
+            String never = NEVER.toSeconds() + "s";
+            own.putObject("timeouts").put("drain", never).put("first-byte", never).put("client-idle", never);
             own.putObject("access-log").put("format", "json").put("target", accessLog.toString());
         });
         site.embeddedBackend("web", origin.port(), "web.test", port);
@@ -99,7 +104,7 @@ class DrainIT {
         }
         try (HttpClientConnection slow = new HttpClientConnection(port)) {
             slow.send("web.test", "/slow");
-            assertThat(asked.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
 
             balancer.process().term();
             Duration unready = Waiting.until("not ready", () -> {
@@ -116,7 +121,7 @@ class DrainIT {
             HttpClientConnection.Reply reply = slow.receive();
             assertThat(reply.status()).isEqualTo(200);
             assertThat(reply.body()).isEqualTo("done");
-            assertThat(balancer.process().awaitExit(DRAIN)).isZero();
+            assertThat(balancer.process().awaitExit()).isZero();
             Figures.tell("TERM of a load balancer to not ready", unready);
             Figures.tell("end of the last response to the exit of the load balancer", Figures.since(start));
         }
@@ -125,10 +130,11 @@ class DrainIT {
     }
 
     @Test
+    @Tag(Part.TIMING)
     void aSecondTermEndsItAtOnce() throws Exception {
         try (HttpClientConnection slow = new HttpClientConnection(port)) {
             slow.send("web.test", "/slow");
-            assertThat(asked.await(30, TimeUnit.SECONDS)).isTrue();
+            assertThat(asked.await(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
             balancer.process().term();
             balancer.process().awaitLog("draining");
             long start = System.nanoTime();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.app.containers.ScriptedEngine;
 import io.scrimplb.app.edge.acme.Pebble;
 import io.scrimplb.app.process.state.StateDirectory;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,16 +13,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Runs our column of the table of everyday tasks as it is written, on a machine of its own. */
-@Timeout(2 * Rig.TEST_SECONDS)
-@Slow
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag(Part.PROGRAMS)
 class EverydayTasksIT {
     private static final Path PAGE = Path.of("docs/getting-started/tasks.md");
     private static final Pattern CODE = Pattern.compile("`([^`]+)`");

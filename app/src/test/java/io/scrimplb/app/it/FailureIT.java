@@ -2,18 +2,20 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Backend processes that die, hang or leave while their applications, which live in this JVM, go on answering. */
+@Tag(Part.TIMING)
 class FailureIT {
     private static final Duration KILLED = Duration.ofSeconds(3);
     private static final Duration HUNG = Duration.ofSeconds(10);
@@ -62,7 +64,6 @@ class FailureIT {
     }
 
     @Test
-    @Slow
     void aHungBackendIsLeftOutWithinTenSecondsAndIsBackWhenItGoesOn() throws Exception {
         Site site = new Site(rig, directory);
         Site.Balancer balancer = site.balancer();

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.scrimplb.app.local.RawHttp;
 import io.scrimplb.app.local.RawHttp.Reply;
 import io.scrimplb.app.local.TestSite;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -14,11 +15,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Asks {@code files} and nginx for the same directory. nginx is told to hide what {@code files} hides by default. */
+@Tag(Part.PROGRAMS)
 class FilesBesideNginxIT {
 
     private static final String NGINX = """

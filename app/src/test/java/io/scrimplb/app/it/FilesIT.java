@@ -1,6 +1,7 @@
 package io.scrimplb.app.it;
 
 import static io.scrimplb.app.local.RawHttp.ask;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,8 +25,8 @@ import io.scrimplb.app.local.TestSite;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -45,6 +46,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -143,7 +145,7 @@ class FilesIT {
     }
 
     @Test
-    @Slow
+    @Tag(Part.FLOODS)
     void aLoadBalancerServesItsOwnFilesToAThousandSlowClientsWithin128m() throws Exception {
         int size = 4 << 20;
         files.write("big.png", "x".repeat(size));
@@ -220,7 +222,7 @@ class FilesIT {
                     .sync();
             assertThat(download.beginning)
                     .as("download %d", i)
-                    .succeedsWithin(Scrimp.PATIENCE)
+                    .succeedsWithin(PATIENCE)
                     .isEqualTo("HTTP/1.1 200");
             downloads.add(download);
         }

@@ -1,15 +1,18 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.edge.acme.Pebble;
 import io.scrimplb.app.process.state.StateDirectory;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * From an empty load balancer to an application on a machine behind NAT, with HTTPS and a password. The operator uses only the console
  * in Chromium, and pastes one command.
  */
+@Tag(Part.BROWSERS)
 class FirstApplicationIT {
     private static final String VPS = "vps";
     private static final String CLIENT = "client";
@@ -34,7 +38,7 @@ class FirstApplicationIT {
     @Test
     void thePageAndOnePastedCommandAreEnough() throws Exception {
         Path root = prepareMachines();
-        Browser browser = rig.closing(Browser.start(Scrimp.PATIENCE));
+        Browser browser = rig.closing(Browser.start(PATIENCE));
         Scrimp console = onVps("console").run();
         String link = console.awaitStdout(line -> line.contains("/#/login/"), "the link");
         browser.open("http://127.0.0.1:" + forwardAdminPort()

@@ -2,12 +2,15 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The commands of the first page, on two hosts, with no file anywhere. */
+@Tag(Part.NETWORK)
 class FirstRunIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -76,7 +76,7 @@ final class FreshConnections implements AutoCloseable {
     public void close() throws IOException, InterruptedException {
         ending = true;
         for (Thread thread : threads) {
-            thread.join(40_000);
+            thread.join(HttpClientConnection.timeoutMillis + 10_000L);
         }
     }
 }

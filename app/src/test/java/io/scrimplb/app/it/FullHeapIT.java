@@ -1,11 +1,12 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,12 +21,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The smallest heap: a load balancer closes idle connections and serves on. A process whose heap is full nevertheless ends. */
-@Slow
+@Tag(Part.FLOODS)
 class FullHeapIT {
     /** More than fit into the heap of the load balancer. */
     private static final int MANY = 12_000;
@@ -166,7 +168,7 @@ class FullHeapIT {
         Load load = rig.closing(new Load(port, "blog.test", 2_000));
         Waiting.until(
                 "all requests are answered",
-                Scrimp.PATIENCE.plusSeconds(seconds),
+                PATIENCE.plusSeconds(seconds),
                 () -> load.answered() >= 2_000 * seconds);
         long rate = load.rate();
         load.close();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -26,8 +27,8 @@ final class Gtlsclient implements AutoCloseable {
                 "--exit-on-all-streams-close",
                 "--no-quic-dump",
                 "--no-http-dump",
-                "--handshake-timeout=" + Scrimp.PATIENCE.toSeconds() + "s",
-                "--timeout=" + Scrimp.PATIENCE.toSeconds() + "s",
+                "--handshake-timeout=" + PATIENCE.toSeconds() + "s",
+                "--timeout=" + PATIENCE.toSeconds() + "s",
                 "--download=" + own));
         command.addAll(List.of(options));
         command.addAll(List.of("127.0.0.1", "" + port, "https://" + host + ":" + port + path));
@@ -39,7 +40,7 @@ final class Gtlsclient implements AutoCloseable {
 
     /** Waits for its end. Empty if no body came. */
     byte[] body() throws IOException, InterruptedException {
-        assertThat(process.waitFor(Scrimp.PATIENCE.toSeconds(), TimeUnit.SECONDS))
+        assertThat(process.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS))
                 .as("gtlsclient has ended")
                 .isTrue();
         return Files.exists(body) ? Files.readAllBytes(body) : new byte[0];

@@ -22,7 +22,7 @@ import io.scrimplb.membership.trust.Credentials;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.seed.SeedProviders;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -34,6 +34,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -43,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Members with join tokens announce at random, over connections that they are entitled to, while one with the secret changes its
  * application. {@code -Dscrimp.hostile.seconds=600} makes that take longer, {@code -Dscrimp.hostile.seed=1} repeats a run.
  */
-@Slow
+@Tag(Part.FLOODS)
 class HostileMemberIT {
     private static final Duration TIME = Duration.ofSeconds(Long.getLong("scrimp.hostile.seconds", TestSize.of(3, 6)));
     private static final long SEED = Long.getLong("scrimp.hostile.seed", 20261218);

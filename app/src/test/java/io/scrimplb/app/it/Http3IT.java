@@ -1,12 +1,13 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import at.favre.lib.crypto.bcrypt.BCrypt;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -23,6 +24,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
@@ -30,13 +32,13 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** HTTP/3 with the jar and real clients. */
-@Slow
 class Http3IT {
     private static final String HOST = "web.test";
     private static final int REPLACEMENTS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 10));
@@ -142,6 +144,7 @@ class Http3IT {
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void gtlsclientFetchesUploadsAndStreamsAndTheRulesOfTcpApply() throws Exception {
         DatagramSocket taken = rig.closing(new DatagramSocket(port));
         Site.Balancer balancer = start(own -> {});
@@ -232,6 +235,7 @@ class Http3IT {
     }
 
     @Test
+    @Tag(Part.BROWSERS)
     void chromiumFindsHttp3ByItselfAndGetsARenewedCertificate() throws Exception {
         start(own -> {});
         try (Browser browser = chromium(first)) {
@@ -266,7 +270,7 @@ class Http3IT {
         byte[] key = MessageDigest.getInstance("SHA-256")
                 .digest(certificate.leaf().getPublicKey().getEncoded());
         return Browser.start(
-                Scrimp.PATIENCE,
+                PATIENCE,
                 "--origin-to-force-quic-on=" + HOST + ":1",
                 "--host-resolver-rules=MAP " + HOST + " 127.0.0.1",
                 "--no-proxy-server",
@@ -293,7 +297,8 @@ class Http3IT {
     }
 
     @Test
-    @Timeout(2 * Rig.TEST_SECONDS)
+    @Timeout(value = 20, unit = TimeUnit.MINUTES)
+    @Tag(Part.PROGRAMS)
     void replacementsAndAStopLoseNoRequest() throws Exception {
         Site.Balancer balancer = start(own -> {});
         Scrimp running = balancer.process();
@@ -355,6 +360,7 @@ class Http3IT {
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void floodsStayWithinTheMemoryLimitAndClientsByTcpAreServed() throws Exception {
         Path limit = Files.writeString(
                 directory.resolve("limit.yaml"), "load-balancer-config: {http3: true, limits: {memory: 128m}}");

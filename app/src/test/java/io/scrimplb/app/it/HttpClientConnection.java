@@ -19,8 +19,11 @@ import javax.net.ssl.SSLSocket;
 
 /** One client connection with HTTP/1.1 spoken by hand, so that the Host is ours to choose and nothing is retried. */
 final class HttpClientConnection implements AutoCloseable {
-    /** Longer than anything that is waited for here; a hang becomes a failure. */
-    private static final int TIMEOUT_MILLIS = 30_000;
+    /** The limit for a connect or a read in tagged tests and in helper processes. */
+    static final int STRICT_TIMEOUT_MILLIS = 30_000;
+
+    /** The limit in force. {@link Rig} sets it before each test; a JVM runs one test at a time. */
+    static volatile int timeoutMillis = STRICT_TIMEOUT_MILLIS;
 
     private final Socket socket;
     private final InputStream in;
@@ -57,8 +60,8 @@ final class HttpClientConnection implements AutoCloseable {
         Socket socket = new Socket();
         try {
             socket.setTcpNoDelay(true);
-            socket.setSoTimeout(TIMEOUT_MILLIS);
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), TIMEOUT_MILLIS);
+            socket.setSoTimeout(timeoutMillis);
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), timeoutMillis);
             return socket;
         } catch (IOException e) {
             socket.close();

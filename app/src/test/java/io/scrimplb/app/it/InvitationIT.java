@@ -1,8 +1,9 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -13,12 +14,13 @@ import java.util.Map;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The life of a cluster that begins with {@code scrimp lb}, on public addresses. All applications listen on 127.0.0.1. */
-@Slow
+@Tag(Part.NETWORK)
 class InvitationIT {
     private static final int CLUSTER_PORT = 9999;
 
@@ -132,11 +134,11 @@ class InvitationIT {
         Waiting.promptly("the tenant is out there too", () -> !isServed("lb1", "tenant"));
 
         assertThat(command("lb1", "revoke", "lb2")).contains("Revoked lb2", "has a new secret");
-        assertThat(isServed("lb1", "web", Scrimp.PATIENCE)).isTrue();
+        assertThat(isServed("lb1", "web", PATIENCE)).isTrue();
         Waiting.promptly("its tunnel is closed", () -> !isServed("lb2", "web"));
         stop("lb2 lb");
         start("lb2", "lb").awaitLog("was revoked");
-        assertThat(isServed("lb1", "web", Scrimp.PATIENCE)).isTrue();
+        assertThat(isServed("lb1", "web", PATIENCE)).isTrue();
     }
 
     @Test

@@ -98,7 +98,7 @@ final class Load implements AutoCloseable {
     public void close() throws InterruptedException {
         ending = true;
         for (Thread thread : threads) {
-            thread.join(40_000);
+            thread.join(HttpClientConnection.timeoutMillis + 10_000L);
         }
     }
 }

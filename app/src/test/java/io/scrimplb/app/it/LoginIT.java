@@ -1,13 +1,14 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,12 +17,13 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Logins in Chromium, with a real provider and the real oauth2-proxy. {@code app/src/test/oidc/install} installs these. */
-@Slow
+@Tag(Part.BROWSERS)
 class LoginIT {
 
     private static final String CLUSTER_SECRET = "only for tests: 7f3k9q2m8x";
@@ -64,7 +66,7 @@ class LoginIT {
                 CLIENT_SECRET,
                 url(port, redirectPath),
                 url(otherPort, redirectPath));
-        browser = rig.closing(Browser.start(Scrimp.PATIENCE, "--ignore-certificate-errors"));
+        browser = rig.closing(Browser.start(PATIENCE, "--ignore-certificate-errors"));
         application = rig.closing(TestEndpoint.of((request, in, out) ->
                 SessionHost.answer(request.target() + " " + new TreeMap<>(request.headers()), request, in, out)));
         site = new Site(rig, directory);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -17,7 +18,7 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -35,6 +36,7 @@ import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -44,7 +46,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Strangers flood a load balancer that has the packaged options for 128 MB. It keeps within its memory and serves another client. Each
  * flood opens its connections once. With {@code -Dscrimp.test.flood-seconds=20} it goes on replacing them.
  */
-@Slow
+@Tag(Part.FLOODS)
 class MemoryBudgetIT {
     private static final long MEMORY = Long.getLong("scrimp.test.flood-megabytes", 128) << 20;
     private static final long FLOOD_NANOS = TimeUnit.SECONDS.toNanos(Long.getLong("scrimp.test.flood-seconds", 0));
@@ -123,7 +125,7 @@ class MemoryBudgetIT {
             Socket socket = new Socket();
             open.add(socket);
             socket.setSoLinger(true, 0);
-            socket.setSoTimeout((int) Scrimp.PATIENCE.toMillis());
+            socket.setSoTimeout(PATIENCE_MILLIS);
             socket.bind(new InetSocketAddress("127.0.0." + (2 + i % ADDRESSES), 0));
             try {
                 socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));

@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What people get wrong: one line that says what, where and what to do, the right exit code, and the rest keeps working. */
 class MistakesIT {
     /** What a backend's patience with a seed cannot be less than: its searches take half a second each at the very least. */
-    private static final Duration PATIENCE = Duration.ofSeconds(2);
+    private static final Duration SEED_GRACE = Duration.ofSeconds(2);
 
     private static final int FAILED = 1;
     private static final int USAGE = 2;
@@ -58,6 +59,7 @@ class MistakesIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void aFileThatCannotBeReadIsNamed() throws Exception {
         Path missing = directory.resolve("nowhere.json");
         assertThat(onlyComplaint(rig.scrimp("lb", "-c", missing.toString()).run(), CONFIGURATION))
@@ -68,6 +70,7 @@ class MistakesIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void theCommandLineIsExplainedWhenItIsWrong() throws Exception {
         Scrimp garbage =
                 rig.scrimp("backend", "--join", "127.0.0.1", "--app", "garbage").run();
@@ -82,7 +85,7 @@ class MistakesIT {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aBackendThatCannotKnowWhomToJoinSaysWhatIsMissing() throws Exception {
         Path file = write("backend.json", "{\"admin-address\": \"off\"}");
         Scrimp backend =
@@ -91,6 +94,7 @@ class MistakesIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void takenPortsEndALoadBalancerWithTheirNumber() throws Exception {
         Site site = new Site(rig, directory);
         try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -106,7 +110,7 @@ class MistakesIT {
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void aCorruptSeedObjectIsReportedOnceAndOverwritten() throws Exception {
         Site site = new Site(rig, directory);
         Files.writeString(site.seedFile(), "{\"seeds\": [ {\"addr");
@@ -126,7 +130,7 @@ class MistakesIT {
     }
 
     @Test
-    @Slow
+    @Tag(Part.TIMING)
     void aBackendWhoseLoadBalancerIsAwayWaitsForItAndSaysSoOnce() throws Exception {
         Site site = new Site(rig, directory);
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
@@ -149,12 +153,12 @@ class MistakesIT {
                 .hasSize(1);
         // It waits some seconds before it doubts a seed. A machine that starts a load balancer no sooner gets a line
         // for each of the two addresses, and each cause of it, but none again and again.
-        boolean soon = System.nanoTime() - looking < PATIENCE.toNanos();
+        boolean soon = System.nanoTime() - looking < SEED_GRACE.toNanos();
         assertThat(complaints(backend)).hasSizeLessThanOrEqualTo(soon ? 0 : 4).allMatch(line -> line.contains("seed"));
     }
 
     @Test
-    @Slow
+    @Tag(Part.SCENARIOS)
     void anApplicationThatAsksForPort22IsRefusedWhileTheOthersAreRouted() throws Exception {
         Site site = new Site(rig, directory);
         Site.Balancer balancer = site.balancer();
@@ -187,6 +191,7 @@ class MistakesIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void garbageAtTheClusterPortKeepsNobodyOut() throws Exception {
         Site site = new Site(rig, directory);
         int cluster = Ports.any();

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.Claims;
@@ -7,7 +8,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -22,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Backends that load balancers cannot reach. For a longer run: {@code -Dscrimp.test.megabytes=1000 -Dscrimp.test.outage-seconds=60}.
  */
-@Slow
+@Tag(Part.NETWORK)
 class NatTunnelIT {
     private static final long BODY_BYTES = Long.getLong("scrimp.test.megabytes", TestSize.of(10, 40)) * 1_000_000;
 
@@ -163,7 +165,7 @@ class NatTunnelIT {
         long cut = System.nanoTime();
         Waiting.until(
                 "the backend is missed",
-                OUTAGE.plus(Scrimp.PATIENCE),
+                OUTAGE.plus(PATIENCE),
                 () -> Figures.since(cut).compareTo(OUTAGE) > 0 && status("lb1").contains("\"away\""));
         fabric.plug("router");
         Figures.tell("served again after " + Figures.since(cut).toSeconds() + " s without a network", served(1, 2));

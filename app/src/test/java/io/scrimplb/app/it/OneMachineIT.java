@@ -1,24 +1,26 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A load balancer with applications of its own, and applications on the loopback address of its machine. */
-@Slow
+@Tag(Part.NETWORK)
 class OneMachineIT {
     private static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
     private static final String HOST = "blog.test";
@@ -123,7 +125,7 @@ class OneMachineIT {
         FutureTask<HttpClientConnection.Reply> slow =
                 new FutureTask<>(() -> HttpClientConnection.get(port, HOST, "/slow"));
         new Thread(slow, "client").start();
-        begun.get(Scrimp.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        begun.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
         next.term();
         next.awaitLog("draining");
         stopping.complete(true);

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -32,7 +33,7 @@ class OperatorIT {
     private HttpResponse<String> send(String method, String path, String body) throws Exception {
         return client.send(
                 HttpRequest.newBuilder(api.resolve(path))
-                        .timeout(Duration.ofSeconds(30))
+                        .timeout(PATIENCE)
                         .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
                         .build(),
                 HttpResponse.BodyHandlers.ofString());
@@ -60,7 +61,7 @@ class OperatorIT {
                 .put("state-dir", directory.resolve("state").toString());
         Path file = site.write("lb.json", config);
         Scrimp lb = rig.scrimp("lb", "-c", file.toString()).start();
-        lb.awaitLog("load balancer ready");
+        new Admin(admin).awaitStarted(lb);
 
         assertThat(send(
                                 "PUT",
@@ -84,7 +85,7 @@ class OperatorIT {
         lb.term();
         lb.awaitExit();
         lb = rig.scrimp("lb", "-c", file.toString()).start();
-        lb.awaitLog("load balancer ready");
+        new Admin(admin).awaitStarted(lb);
         Waiting.routed(listen, "old.test", "b");
         assertThat(answers()).as("after the restart").containsExactly("b");
 

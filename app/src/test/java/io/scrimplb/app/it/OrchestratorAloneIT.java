@@ -8,7 +8,7 @@ import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.LocalHttp;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -17,12 +17,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** {@code scrimp orchestrator} beside a load balancer that has no orchestrator, and a bad certificate. */
-@Slow
+@Tag(Part.SCENARIOS)
 class OrchestratorAloneIT {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.LocalHttp;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -14,12 +14,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An orchestrator scales the backends of an application, in a cluster with a secret and without a database. */
-@Slow
+@Tag(Part.SCENARIOS)
 class OrchestratorIT {
     @RegisterExtension
     final Rig rig = new Rig();

@@ -5,19 +5,20 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Three orchestrators without a database, each on a host of its own. The machine that they order never comes. */
-@Slow
+@Tag(Part.NETWORK)
 class OrchestratorPartitionIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final List<String> HOSTS = List.of("lb1", "lb2", "lb3");

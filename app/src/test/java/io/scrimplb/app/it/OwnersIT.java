@@ -66,7 +66,7 @@ class OwnersIT {
 
         balancer.process().term();
         balancer.process().awaitExit();
-        site.again(balancer).process().awaitLog("load balancer ready");
+        balancer.admin().awaitStarted(site.again(balancer).process());
         assertThat(balancer.admin()
                         .get("/api/v1/config/applications/" + qualified)
                         .body())

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.peers.PauseDetector;
@@ -7,7 +8,7 @@ import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -19,12 +20,13 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One of two load balancers stands still, while an operator changes the configuration at the other one. */
-@Slow
+@Tag(Part.TIMING)
 class PauseIT {
     private static final Duration LONGEST_WAIT = Duration.ofSeconds(10);
 
@@ -98,7 +100,7 @@ class PauseIT {
     }
 
     private static Socket request(Socket on) throws IOException {
-        on.setSoTimeout((int) Scrimp.PATIENCE.toMillis());
+        on.setSoTimeout(PATIENCE_MILLIS);
         on.getOutputStream().write("GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
         return on;
     }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.Prerequisite;
@@ -119,7 +120,7 @@ final class Podman {
     void create(String name, String image, String... options) throws IOException, InterruptedException {
         List<String> all =
                 new ArrayList<>(List.of("create", "--name", name, "--hostname", name, "--volume", "/usr:/usr:ro"));
-        all.addAll(List.of("--stop-timeout", Long.toString(Scrimp.PATIENCE.toSeconds())));
+        all.addAll(List.of("--stop-timeout", Long.toString(PATIENCE.toSeconds())));
         all.addAll(List.of(options));
         all.add(image);
         command(all.toArray(String[]::new));

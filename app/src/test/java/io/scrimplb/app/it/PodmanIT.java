@@ -2,7 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -10,15 +10,17 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real containers, found by their labels. */
-@Timeout(2 * Rig.TEST_SECONDS)
-@Slow
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag(Part.PROGRAMS)
 class PodmanIT {
     /**
      * At SIGTERM it closes its kept connections at once, as most servers do. It ends only after a second without requests, so the test

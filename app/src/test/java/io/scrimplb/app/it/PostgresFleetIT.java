@@ -1,10 +1,11 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.it.DatabaseRelay.Loses;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.http.HttpResponse;
@@ -19,6 +20,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -27,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three load balancers move to PostgreSQL, live through its failures, and move back. With {@code -Dscrimp.test.real-times=true} they
  * have the default time limits and get 1,000 changes at once, which takes some minutes.
  */
-@Slow
+@Tag(Part.PROGRAMS)
 class PostgresFleetIT {
     private static final boolean REAL_TIMES = Boolean.getBoolean("scrimp.test.real-times");
     private static final int CHANGES = REAL_TIMES ? 1_000 : TestSize.of(45, 150);
@@ -292,7 +294,7 @@ class PostgresFleetIT {
         ways("push", "push", "push");
         JsonNode documents = first.get("config").path("documents");
         JsonNode history =
-                Awaitility.await().atMost(Scrimp.PATIENCE).until(() -> history(first), read -> read.size() > 2);
+                Awaitility.await().atMost(PATIENCE).until(() -> history(first), read -> read.size() > 2);
         assertThat(first.storeCommand("move --to embedded").awaitExit()).isZero();
         for (DatabaseBalancer balancer : all) {
             assertThat(balancer.process().report()).doesNotContain(PostgresServer.PASSWORD);
@@ -353,7 +355,7 @@ class PostgresFleetIT {
         try {
             while (true) {
                 HttpResponse<String> answer = balancer.send("PUT", document, "{\"max-in-flight\":" + maxInFlight + "}");
-                if (answer.statusCode() < 503 || Figures.since(start).compareTo(Scrimp.PATIENCE) > 0) {
+                if (answer.statusCode() < 503 || Figures.since(start).compareTo(PATIENCE) > 0) {
                     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
                     return answer.body();
                 }
@@ -377,7 +379,7 @@ class PostgresFleetIT {
         for (DatabaseBalancer balancer : all) {
             Waiting.until(
                     "a change " + how + " arrives",
-                    REAL_TIMES ? Scrimp.PATIENCE : Waiting.BEFORE_A_REPETITION,
+                    REAL_TIMES ? PATIENCE : Waiting.BEFORE_A_REPETITION,
                     () -> balancer.get("config/" + BLOG).path("max-in-flight").asInt() == value);
         }
         Figures.tell("all three have a change " + how + " after", Figures.since(start));

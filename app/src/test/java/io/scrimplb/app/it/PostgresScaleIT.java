@@ -2,12 +2,13 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * More applications than the embedded store takes, read with TLS, and what they cost. Try it with more by
  * {@code -Dscrimp.test.applications=10000}.
  */
-@Slow
+@Tag(Part.FLOODS)
 class PostgresScaleIT {
     private static final int APPLICATIONS = Integer.getInteger("scrimp.test.applications", 1_100);
     private static final String HEAP = "-Xmx" + System.getProperty("scrimp.test.heap", "256m");

@@ -23,7 +23,7 @@ import io.scrimplb.app.store.database.Migrations;
 import io.scrimplb.app.store.embedded.EmbeddedFiles;
 import io.scrimplb.app.store.postgresql.PostgresStore;
 import io.scrimplb.app.store.postgresql.StoreMaintenance;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,12 +35,13 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The store in this process, against PostgreSQL: what its roles may do, and what people can do wrong with SQL. */
-@Slow
+@Tag(Part.PROGRAMS)
 class PostgresStoreIT {
     private static final DocumentKey OLD = DocumentKey.parse("static-backends/old");
     private static final DocumentKey BLOG = DocumentKey.parse("applications/blog");

@@ -19,8 +19,8 @@ import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -42,11 +42,13 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.awaitility.core.ConditionTimeoutException;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -56,8 +58,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Breaks many things at once in one cluster. Status, doctor, the API of two load balancers and a webhook have to name each in the same words.
  * Then it does what each text says, and the problem has to go. Only {@code flaky} gets visitors.
  */
-@Timeout(2 * Rig.TEST_SECONDS)
-@Slow
+@Timeout(value = 20, unit = TimeUnit.MINUTES)
+@Tag(Part.SCENARIOS)
 class ProblemsIT {
     private static final ObjectMapper JSON = new ObjectMapper();
 

@@ -3,8 +3,10 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +28,6 @@ class ReloadIT {
         ObjectNode config = site.member(Ports.any());
         Path file = site.write("lb.json", pointing(config, first, port));
         Scrimp lb = rig.scrimp("lb", "-c", file.toString()).start();
-        lb.awaitLog("load balancer ready");
         Waiting.routed(port, "old.test", "first");
 
         Site.replace(file, "{\n  \"load-balancer-config\": { \"static-backend\": [] }\n}\n");
@@ -45,6 +46,7 @@ class ReloadIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void aProcessThatNohupStartedSaysHowToReloadItAndDoes() throws Exception {
         Site site = new Site(rig, directory);
         TestEndpoint first = rig.closing(TestEndpoint.named("first"));

@@ -1,11 +1,12 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -15,12 +16,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The only load balancer is replaced by a new process, while each client comes with a new connection. */
-@Slow
 class ReplaceIT {
     private static final int ROUNDS = Integer.getInteger("scrimp.replace.rounds", TestSize.of(2, 3));
     private static final int REQUESTS_PER_SECOND = Integer.getInteger("scrimp.replace.rate", TestSize.of(50, 250));
@@ -67,6 +68,7 @@ class ReplaceIT {
             ObjectNode own = config.putObject("load-balancer-config");
             own.put("state-dir", directory.resolve("state").toString());
             own.put("tls-chain-location", chain.toString()).put("tls-key-location", key.toString());
+            own.putObject("timeouts").put("drain", NEVER.toSeconds() + "s");
             own.putArray("plain-ports").add(port);
         });
         site.backend("web", application.port(), HOST, port);
@@ -95,10 +97,12 @@ class ReplaceIT {
 
         Scrimp running = balancer.process();
         for (int i = 0; i < ROUNDS; i++) {
-            try (WebSocketClient session = new WebSocketClient(port, HOST)) {
+            try (WebSocketClient session = new WebSocketClient(port, HOST);
+                    HttpClientConnection probe = new HttpClientConnection(port)) {
+                assertThat(isKeptOpen(probe)).isTrue();
                 Scrimp next = replacement(balancer.file());
-                running.awaitLog("has taken over");
-                running.awaitLog("draining");
+                Waiting.until("the old process drains", () -> !next.isAlive() || !isKeptOpen(probe));
+                assertThat(next.isAlive()).as(next::report).isTrue();
                 assertThat(session.echoes()).isTrue();
                 assertThat(running.isAlive()).isTrue();
                 session.close();
@@ -120,6 +124,15 @@ class ReplaceIT {
         assertThat(countedByTls()).as("counted twice").isLessThanOrEqualTo(secure.answered() + triedBefore.get());
     }
 
+    /** A draining process closes its keep-alive connections, either after a response or while they are idle. */
+    private static boolean isKeptOpen(HttpClientConnection connection) {
+        try {
+            return !"close".equals(connection.get(HOST, "/").headers().get("connection"));
+        } catch (IOException closed) {
+            return false;
+        }
+    }
+
     private long countedByTls() throws IOException {
         return new ObjectMapper()
                 .readTree(balancer.admin().get("/api/v1/applications/secure").body())
@@ -128,6 +141,7 @@ class ReplaceIT {
     }
 
     @Test
+    @Tag(Part.SCENARIOS)
     void aNewProcessThatFailsLeavesTheRunningOneServing() throws Exception {
         FreshConnections load =
                 rig.closing(new FreshConnections(HOST, REQUESTS_PER_SECOND, () -> new HttpClientConnection(port)));

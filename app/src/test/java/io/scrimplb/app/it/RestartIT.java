@@ -7,7 +7,7 @@ import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -18,12 +18,13 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The only agent and the only load balancer end and start again, while the application, which lives in this JVM, goes on. */
-@Slow
+@Tag(Part.TIMING)
 class RestartIT {
     private static final int REQUESTS_PER_SECOND = TestSize.of(50, 200);
     private static final Duration WAIT_FOR_ROUTES = Duration.ofSeconds(3);

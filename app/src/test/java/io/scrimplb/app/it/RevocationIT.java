@@ -22,7 +22,7 @@ import io.scrimplb.membership.trust.Invitation;
 import io.scrimplb.membership.trust.JoinToken;
 import io.scrimplb.membership.trust.MachineKey;
 import io.scrimplb.seed.Seed;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -43,12 +43,13 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Members in this process, on loopback, with a configured secret. */
-@Slow
+@Tag(Part.SCENARIOS)
 class RevocationIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final String ADMIN_TOKEN = "the-admin-token-of-this-test";

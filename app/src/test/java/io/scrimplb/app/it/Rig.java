@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
@@ -23,6 +24,7 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.function.Executable;
 
@@ -30,10 +32,7 @@ import org.junit.jupiter.api.function.Executable;
  * Starts what a test needs and ends all of it after the test, whatever came of it. When a test failed it prints what the
  * processes said; when it passed it makes sure that none of them printed a stack trace.
  */
-final class Rig implements AfterEachCallback {
-    /** Time limit of a test. It only ends a test that hangs; where speed matters, the test measures it. */
-    static final int TEST_SECONDS = 600;
-
+final class Rig implements BeforeEachCallback, AfterEachCallback {
     /** As small as an operator would make it, and quick to start. */
     static final List<String> SMALL_JVM = List.of(
             "-Xmx64m",
@@ -274,6 +273,13 @@ final class Rig implements AfterEachCallback {
                 .as("%s is built; run these tests by 'mvn verify'", jar)
                 .isTrue();
         return jar;
+    }
+
+    /** Clients in the gate are patient. Tagged tests keep a shorter limit, so that a stalled request fails them. */
+    @Override
+    public void beforeEach(ExtensionContext context) {
+        HttpClientConnection.timeoutMillis =
+                context.getTags().isEmpty() ? PATIENCE_MILLIS : HttpClientConnection.STRICT_TIMEOUT_MILLIS;
     }
 
     @Override

@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -11,7 +13,7 @@ import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.BufferedInputStream;
 import java.io.IOException;
@@ -29,12 +31,13 @@ import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** New versions of applications come while requests flow. */
-@Slow
+@Tag(Part.SCENARIOS)
 class RolloutIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     private static final int STORY_REQUESTS = TestSize.of(1_000, 10_000);
@@ -306,7 +309,7 @@ class RolloutIT {
     }
 
     private void awaitVersions(int admin, String application, String expected) {
-        await().atMost(Scrimp.PATIENCE).ignoreExceptions().untilAsserted(() -> {
+        await().atMost(PATIENCE).ignoreExceptions().untilAsserted(() -> {
             List<String> shown = new ArrayList<>();
             for (JsonNode version : JSON.readTree(send("GET", admin, "applications/" + application, ""))
                     .path("versions")) {
@@ -321,7 +324,7 @@ class RolloutIT {
     private static String answers(Embedded balancer, int clients, String header) throws IOException {
         StringBuilder answers = new StringBuilder();
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), balancer.port())) {
-            socket.setSoTimeout((int) Scrimp.PATIENCE.toMillis());
+            socket.setSoTimeout(PATIENCE_MILLIS);
             InputStream in = new BufferedInputStream(socket.getInputStream());
             for (int first = 0; first < clients; first += BATCH) {
                 StringBuilder requests = new StringBuilder();

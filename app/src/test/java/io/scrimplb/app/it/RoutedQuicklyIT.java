@@ -3,18 +3,19 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The main job in separate processes: what a backend offers is routed soon after it says so. */
-@Slow
+@Tag(Part.TIMING)
 class RoutedQuicklyIT {
     /** The goal is one second beyond the JVM's own start; a busy machine that builds something else gets this. */
     private static final Duration FIRST_ANSWER = Duration.ofSeconds(5);

@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.fail;
 
@@ -12,12 +14,6 @@ import java.util.function.Predicate;
 
 /** A running process of the product, or of a helper beside it, with all that it said. */
 final class Scrimp implements AutoCloseable {
-    /**
-     * For whatever is not measured. With two builds on two processors, a member has needed a minute to start and join. Most timers
-     * of the product are shorter, and can hide a fault: see {@link Waiting#promptly}.
-     */
-    static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("scrimp.test.patience-seconds", 180));
-
     private final String name;
     private final Process process;
     private final Output stdout;
@@ -135,7 +131,7 @@ final class Scrimp implements AutoCloseable {
         process.destroyForcibly();
         children.forEach(ProcessHandle::destroyForcibly);
         try {
-            process.waitFor(10, TimeUnit.SECONDS);
+            process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

@@ -4,18 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The second load balancer as its page describes it: the same command on two hosts, with no file anywhere. */
-@Slow
+@Tag(Part.NETWORK)
 class SecondBalancerIT {
     private static final ObjectMapper JSON = new ObjectMapper();
     /** Each asked for anew, by both applications. */

@@ -3,16 +3,17 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What a running cluster says of its secret and tokens, however much it is asked to say. */
-@Slow
+@Tag(Part.SCENARIOS)
 class SecretsIT {
     /** Everything, but for one class of Netty's that tells with stack traces what the JVM lacks. */
     private static final String[] TALKATIVE = Rig.smallJvmWith(

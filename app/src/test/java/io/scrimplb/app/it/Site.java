@@ -93,8 +93,9 @@ final class Site {
             launch.jvm(jvm);
         }
         Scrimp process = launch.start();
-        process.awaitLog("load balancer ready");
-        return new Balancer(process, new Admin(adminPort), file);
+        Admin admin = new Admin(adminPort);
+        admin.awaitStarted(process);
+        return new Balancer(process, admin, file);
     }
 
     /** Starts a load balancer again that has ended. Waits for nothing. */

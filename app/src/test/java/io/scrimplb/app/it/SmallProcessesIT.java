@@ -3,7 +3,7 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -14,12 +14,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Processes that keep small: with the options that {@code jvm-options} prints for them, and with none. */
-@Slow
+@Tag(Part.FLOODS)
 class SmallProcessesIT {
     private static final Pattern LOADED = Pattern.compile("([\\w.$]+)(?:/\\w+)? source: .*");
     /** What was seen, and a tenth more. Each thousand classes are 3 to 5 MB. */

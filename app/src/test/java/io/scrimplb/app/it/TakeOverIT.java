@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.Promised;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -24,6 +26,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * This version starts on the state directories that earlier ones have left; {@code compatibility/record} says what is in them. The
  * processes get the ports of the recording in a network of their own, and its time, so that nothing in a sample ever expires.
  */
+@Tag(Part.NETWORK)
 class TakeOverIT {
     private static final String HOST = "sample";
     private static final String API = "http://127.0.0.1:41494/api/v1/";

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,11 +23,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Certificates in files, as their user has them: at the usual ports, and replaced while clients come. */
+@Tag(Part.NETWORK)
 class TlsIT {
     private static final TestCertificateAuthority AUTHORITY = TestCertificateAuthority.root("root");
 
@@ -130,7 +132,6 @@ class TlsIT {
     }
 
     @Test
-    @Slow
     void certificatesAreReplacedUnderLoadWithoutAFailedRequestOrACutConnection() throws Exception {
         Site site = new Site(rig, directory);
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));

@@ -3,9 +3,10 @@ package io.scrimplb.app.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -13,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** How sockets are served, as the jar does it: the libraries it brings, and what it does without them. */
-@Slow
+@Tag(Part.SCENARIOS)
 class TransportIT {
     @RegisterExtension
     final Rig rig = new Rig();

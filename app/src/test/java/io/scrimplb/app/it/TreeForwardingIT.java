@@ -19,6 +19,7 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.proxy.transport.TrustedNetworks;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -32,10 +33,12 @@ import java.util.OptionalInt;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** What a parent does with a child that cannot serve a request. Two proxies with fixed specs, so the parent never hears of it. */
+@Tag(Part.SCENARIOS)
 class TreeForwardingIT {
 
     private static final InetAddress HERE = InetAddress.getLoopbackAddress();

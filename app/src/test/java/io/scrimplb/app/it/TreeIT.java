@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -23,7 +24,7 @@ import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import io.scrimplb.proxy.spec.TlsSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -57,6 +58,7 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -64,7 +66,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Trees of load balancers in this process. Applications announce themselves at the admin address of a leaf. */
-@Slow
+@Tag(Part.SCENARIOS)
 class TreeIT {
 
     private static final String CLIENT = "X-Forwarded-For: 198.51.100.1, 203.0.113.9\r\n";
@@ -331,7 +333,7 @@ class TreeIT {
                     .write("GET /download HTTP/1.0\r\nHost: big.test\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
             AtomicLong seen = new AtomicLong();
             Awaitility.await()
-                    .atMost(Scrimp.PATIENCE)
+                    .atMost(PATIENCE)
                     .during(Duration.ofMillis(300))
                     .until(() -> written.get() > 0 && seen.getAndSet(written.get()) == written.get());
             Figures.tell("bytes on the way through three levels to a client that reads nothing", "" + written.get());

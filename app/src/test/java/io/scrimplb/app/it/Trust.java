@@ -17,9 +17,13 @@ final class Trust {
 
     /** Believes this authority and no other. No session is resumed: each connection shows what there is now. */
     static SSLContext in(TestCertificateAuthority authority) {
+        return in(authority.certificate());
+    }
+
+    static SSLContext in(Certificate root) {
         try {
             KeyStore store = empty();
-            store.setCertificateEntry("root", authority.certificate());
+            store.setCertificateEntry("root", root);
             TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
             trust.init(store);
             SSLContext context = SSLContext.getInstance("TLS");

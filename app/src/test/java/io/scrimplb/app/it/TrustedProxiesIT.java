@@ -7,6 +7,7 @@ import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.URI;
@@ -14,11 +15,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The presets of {@code trusted-proxies}, with a load balancer in this process. */
+@Tag(Part.SCENARIOS)
 class TrustedProxiesIT {
     private static final String FRIEND = "203.0.113.5";
     private static final String EDGE = "173.245.48.1";

@@ -1,20 +1,22 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.membership.Role;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The only backend of an application stops, and its tunnel with it. */
-@Slow
+@Tag(Part.SCENARIOS)
 class TunnelDrainIT {
     private static final String SECRET = "kq3Zr8vN1xTb7LwYp5HdC2mGf9JsA4eUo6RiXn0BtVc";
 
@@ -58,7 +60,7 @@ class TunnelDrainIT {
         FutureTask<HttpClientConnection.Reply> reply =
                 new FutureTask<>(() -> HttpClientConnection.get(port, "shop.test", "/"));
         new Thread(reply, "client").start();
-        begun.get(Scrimp.PATIENCE.toSeconds(), TimeUnit.SECONDS);
+        begun.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
 
         backend.drain();
         backend.close();

@@ -1,12 +1,13 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
-import io.scrimplb.testing.Slow;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.net.DatagramPacket;
@@ -29,12 +30,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** UDP with the jar and real programs. */
-@Slow
 class UdpIT {
     private static final long MEMORY_BYTES = 128 << 20;
 
@@ -81,6 +82,7 @@ class UdpIT {
     }
 
     @Test
+    @Tag(Part.PROGRAMS)
     void digAndIperfWorkDirectlyAndFromBehindNatWhileRoutesChangeAndTheProcessIsReplaced() throws Exception {
         Rig.find("iperf3", "iperf3");
         Rig.find("nft", "nftables");
@@ -180,7 +182,7 @@ class UdpIT {
                         "-l",
                         "1200",
                         "-t",
-                        "" + Rig.TEST_SECONDS));
+                        "" + NEVER.toSeconds()));
     }
 
     private Scrimp iperf3(String host, String... arguments) throws IOException {
@@ -191,6 +193,7 @@ class UdpIT {
     }
 
     @Test
+    @Tag(Part.FLOODS)
     void aFloodOfFlowsStaysWithinTheMemoryLimitAndHarmsNeitherAFlowInUseNorClientsByTcp() throws Exception {
         int port = Ports.listen();
         InetSocketAddress udp = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);

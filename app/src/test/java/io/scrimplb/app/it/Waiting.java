@@ -1,5 +1,7 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
+
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -43,7 +45,7 @@ final class Waiting {
     static Duration timed(String description, Callable<Boolean> condition) {
         return await(
                 description,
-                Scrimp.PATIENCE,
+                PATIENCE,
                 waited -> shorter(waited.dividedBy(2 * PAUSES_PER_WAIT), FINE_PAUSE),
                 condition);
     }
@@ -77,7 +79,7 @@ final class Waiting {
     }
 
     static Duration until(String description, Callable<Boolean> condition) {
-        return until(description, Scrimp.PATIENCE, condition);
+        return until(description, PATIENCE, condition);
     }
 
     /** For what must come at the first try, not by {@linkplain #BEFORE_A_REPETITION a repetition}. Too short for a JVM's start. */

@@ -10,8 +10,6 @@ import java.util.Arrays;
 
 /** A WebSocket to an application of {@link SessionHost}. */
 final class WebSocketClient implements AutoCloseable {
-    private static final int TIMEOUT_MILLIS = 30_000;
-
     /** A text with a mask of zeros (RFC 6455, 5.2). */
     private static final byte[] ASKED = {(byte) 0x81, (byte) 0x82, 0, 0, 0, 0, 'h', 'i'};
 
@@ -22,7 +20,7 @@ final class WebSocketClient implements AutoCloseable {
 
     WebSocketClient(int port, String host) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(TIMEOUT_MILLIS);
+        socket.setSoTimeout(HttpClientConnection.timeoutMillis);
         in = new BufferedInputStream(socket.getInputStream());
         String head = "GET / HTTP/1.1\r\nHost: " + host + "\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
                 + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";

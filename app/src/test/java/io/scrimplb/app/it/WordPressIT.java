@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.api.console.Browser;
 import io.scrimplb.app.local.RawHttp;
 import io.scrimplb.app.local.RawHttp.Reply;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
-import io.scrimplb.testing.Slow;
 import java.awt.image.BufferedImage;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -18,12 +18,13 @@ import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
 import javax.imageio.ImageIO;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Debian's WordPress with php-fpm and MariaDB. The load balancer is the only web server. */
-@Slow
+@Tag(Part.BROWSERS)
 class WordPressIT {
 
     private static final Path WORDPRESS = Path.of("/usr/share/wordpress");

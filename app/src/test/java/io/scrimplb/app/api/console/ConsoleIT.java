@@ -6,8 +6,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.ApplicationFlag;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,7 +31,7 @@ import org.yaml.snakeyaml.Yaml;
  * a cluster without applications.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@Slow
+@Tag(Part.BROWSERS)
 class ConsoleIT {
     private static final String MARKUP = "<img src=x onerror=document.title='owned'>";
     private static final String ANNA = "Authorization: Basic YW5uYTpvcGVuIHNlc2FtZQ==\r\n";

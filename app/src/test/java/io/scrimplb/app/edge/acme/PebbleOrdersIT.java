@@ -9,8 +9,8 @@ import io.scrimplb.app.edge.acme.AcmeBalancers.LoadBalancer;
 import io.scrimplb.app.feature.metrics.AppMetrics;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.CertificateSpec;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
-import io.scrimplb.testing.Slow;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -24,11 +24,12 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Orders from a real authority, without the proxy. */
-@Slow
+@Tag(Part.PROGRAMS)
 class PebbleOrdersIT {
     private static final Duration HELLO_TIMEOUT = Duration.ofSeconds(60);
     private static final String HOST = "shop.example.test";

@@ -1,12 +1,12 @@
 package io.scrimplb.app.runtime.balancer;
 
-import static io.scrimplb.app.runtime.balancer.InProcessBalancer.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.scrimplb.app.edge.acme.Pebble;
 import io.scrimplb.testing.LocalHttp;
+import io.scrimplb.testing.Part;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -16,10 +16,12 @@ import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The document {@code defaults/acme}, with Pebble and a load balancer in this JVM. */
+@Tag(Part.PROGRAMS)
 final class HttpsFromTheApiIT {
     private static final String ACME = " /api/v1/config/defaults/acme";
     private static final String ACCOUNT = "{'email': 'me@example.com', 'agree-to-terms': true}";
@@ -55,23 +57,20 @@ final class HttpsFromTheApiIT {
             assertThat(preview.path("takes-away")).isEmpty();
             assertThat(preview.path("effects").toString()).contains("blog is served at https://blog.test:" + lb.https);
             lb.admin("PUT" + ACME, ACCOUNT).json();
-            await().atMost(PATIENCE)
-                    .ignoreExceptionsInstanceOf(IOException.class)
+            await().ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> lb.secure("blog.test", "GET /", "").body().equals("blog"));
             assertThat(lb.plain("blog.test", "GET /").headers("Location"))
                     .containsExactly("https://blog.test:" + lb.https + "/");
 
             lb.close();
             lb.start(file);
-            await().atMost(PATIENCE)
-                    .ignoreExceptionsInstanceOf(IOException.class)
+            await().ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> lb.secure("blog.test", "GET /", "").body().equals("blog"));
 
             assertThat(lb.admin("POST" + ACME + "/revert", "").body())
                     .startsWith("blog is no longer served at https://blog.test:");
             lb.admin("POST" + ACME + "/revert?confirm=true", "").json();
-            await().atMost(PATIENCE)
-                    .ignoreExceptionsInstanceOf(IOException.class)
+            await().ignoreExceptionsInstanceOf(IOException.class)
                     .until(() -> lb.plain("blog.test", "GET /").body().equals("blog"));
         }
     }

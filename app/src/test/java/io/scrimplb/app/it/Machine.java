@@ -1,0 +1,69 @@
+package io.scrimplb.app.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+
+/**
+ * One machine of the README, on loopback: a configuration file and a state directory that its process and its commands share.
+ * Unlike a member of a {@link Site}, it has no seed provider, so it can only join a cluster by invitation.
+ */
+final class Machine {
+    private final Rig rig;
+    private final Path directory;
+    private final Admin admin = new Admin(Ports.any());
+    private final ObjectNode config = Site.object()
+            .put("bind-address", "127.0.0.1")
+            .put("port", Ports.any())
+            .put("admin-address", "127.0.0.1:" + admin.port());
+
+    Machine(Rig rig, Path directory) throws IOException {
+        this.rig = rig;
+        this.directory = Files.createDirectories(directory);
+    }
+
+    Admin admin() {
+        return admin;
+    }
+
+    /** The configuration, which is written to the file at the next {@link #start}. */
+    ObjectNode config() {
+        return config;
+    }
+
+    /** Starts {@code scrimp} with these arguments, and does not wait for it. */
+    Scrimp start(String... arguments) throws IOException {
+        Site.replace(directory.resolve("scrimp.json"), config.toString());
+        return rig.scrimp(arguments)
+                .in(directory)
+                .environment("STATE_DIRECTORY", directory.resolve("state").toString())
+                .start();
+    }
+
+    /** Starts {@code scrimp lb} with these flags, and waits until it has started. */
+    Scrimp startBalancer(String... flags) throws IOException {
+        Scrimp process = start(Stream.concat(Stream.of("lb"), Stream.of(flags)).toArray(String[]::new));
+        admin.awaitStarted(process);
+        return process;
+    }
+
+    /** Runs a command that must succeed, and returns its standard output. */
+    String run(String... arguments) throws IOException, InterruptedException {
+        Scrimp command = start(arguments);
+        assertThat(command.awaitExit()).as(command::report).isZero();
+        return String.join("\n", command.stdout());
+    }
+
+    /** Repeats a read-only command until it prints a matching line, because such commands wait only seconds for an answer. */
+    void awaitLine(String command, String regex) {
+        Waiting.until(command + " prints " + regex, () -> {
+            Scrimp process = start(command);
+            process.awaitExit();
+            return process.stdout().stream().anyMatch(line -> line.matches(regex));
+        });
+    }
+}
