@@ -9,7 +9,6 @@ import io.scrimplb.app.containers.ContainerWatcher;
 import io.scrimplb.app.containers.ScriptedEngine;
 import java.net.UnixDomainSocketAddress;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -37,8 +36,7 @@ class ContainerServiceTest {
             }
             engine.run(ScriptedEngine.container("other", "127.0.0.1", 9, "scrimp.domains=other.test"));
             watcher.start((applications, problems) -> {});
-            await()
-                    .until(() -> watcher.containersOf("wiki").size() == 3);
+            await().until(() -> watcher.containersOf("wiki").size() == 3);
             ContainerService service = new ContainerService(watcher, "wiki");
 
             service.stop().get();

@@ -195,9 +195,8 @@ class CertificateFileWatcherTest {
                     CertificateSource.ACME,
                     List.of(CertificateEntry.of(new CertificateSpec(
                             "late.example.com", issued.chain(), issued.pair().getPrivate()))));
-            await()
-                    .until(() -> !log.lines("certificate late.example.com: expires at")
-                            .isEmpty());
+            await().until(() ->
+                    !log.lines("certificate late.example.com: expires at").isEmpty());
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.scrimplb.app.cli;
 
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -31,7 +31,6 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -122,8 +121,7 @@ class ApplicationCommandsTest {
         assertThat(scrimp("remove", "wiki")).isEqualTo("0 removed wiki\nnote: wiki loses " + url + " to site");
         await().until(() -> get("/wiki").equals("site"));
         // The status changes after the routes.
-        await()
-                .until(() -> balancer.status().registry().applications().size() == 1);
+        await().until(() -> balancer.status().registry().applications().size() == 1);
         assertThat(balancer.status().registry().members()).hasSize(1);
         assertThat(scrimp("remove", "wiki")).startsWith("1 ").contains("has no application wiki");
     }
@@ -215,12 +213,10 @@ class ApplicationCommandsTest {
                 - {name: blog, port: %1$d, domains: a.test, paths: /blog}
                 - {name: wiki, port: %1$d, domains: a.test, paths: /wiki}""".formatted(wiki));
 
-        await()
-                .until(() -> get("/blog").equals("wiki") && get("/wiki").equals("wiki"));
-        await()
-                .untilAsserted(() -> assertThat(scrimp("status", "--json"))
-                        .contains("start the process without that flag", "run 'scrimp remove wiki'")
-                        .doesNotContain("is skipped"));
+        await().until(() -> get("/blog").equals("wiki") && get("/wiki").equals("wiki"));
+        await().untilAsserted(() -> assertThat(scrimp("status", "--json"))
+                .contains("start the process without that flag", "run 'scrimp remove wiki'")
+                .doesNotContain("is skipped"));
         assertThat(scrimp("remove", "wiki"))
                 .startsWith("0 removed wiki\nnote: wiki is still served, as ")
                 .contains("both.scrimp.yaml");
@@ -255,8 +251,7 @@ class ApplicationCommandsTest {
 
         assertThat(get("/page")).isEqualTo("site");
 
-        await()
-                .until(() -> Files.exists(log) && Files.readString(log).contains("\"path\":\"/page\""));
+        await().until(() -> Files.exists(log) && Files.readString(log).contains("\"path\":\"/page\""));
     }
 
     @Test
@@ -300,9 +295,8 @@ class ApplicationCommandsTest {
         assertThat(get("/pages/")).isEqualTo("page");
         Path admin = Files.writeString(
                 apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin}");
-        await()
-                .until(() -> get("/admin").equals("wiki")
-                        && balancer.status().registry().applications().size() == 3);
+        await().until(() -> get("/admin").equals("wiki")
+                && balancer.status().registry().applications().size() == 3);
 
         balancer.close();
         Files.writeString(admin, "{name: admin, prot");
@@ -342,9 +336,8 @@ class ApplicationCommandsTest {
             "--admin-address",
             "127.0.0.1:" + backend.adminAddress().orElseThrow().getPort()
         };
-        await()
-                .until(() -> balancer.status().registry().members().size() == 2
-                        && balancer.status().settled());
+        await().until(() -> balancer.status().registry().members().size() == 2
+                && balancer.status().settled());
 
         assertThat(run(there, "add", "site=" + wiki + ",b.test"))
                 .startsWith("1 ")
@@ -382,8 +375,7 @@ class ApplicationCommandsTest {
                                 "{applications: [{name: docs, port: " + wiki + ", domains: a.test, paths: /docs}]}"));
         assertThat(run(there, "reload")).isEqualTo("0 reloaded");
         assertThat(run(there, "remove", "wiki")).startsWith("0 ");
-        await()
-                .until(() -> get("/wiki").equals("site") && get("/docs").equals("wiki"));
+        await().until(() -> get("/wiki").equals("site") && get("/docs").equals("wiki"));
     }
 
     @Test

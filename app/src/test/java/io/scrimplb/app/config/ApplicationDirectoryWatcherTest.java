@@ -12,7 +12,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -111,8 +110,7 @@ class ApplicationDirectoryWatcherTest {
 
         Files.writeString(directory.resolve("b.scrimp.json"), "{");
 
-        await()
-                .untilAsserted(() -> assertThat(last().problems()).hasSize(1));
+        await().untilAsserted(() -> assertThat(last().problems()).hasSize(1));
         assertThat(names()).containsExactly("a");
         assertThat(told).hasSize(2);
     }
@@ -143,8 +141,7 @@ class ApplicationDirectoryWatcherTest {
             Files.delete(later.resolve("a.scrimp.json"));
             await().untilAsserted(() -> assertThat(names()).isEmpty());
             Files.delete(later);
-            await()
-                    .untilAsserted(() -> assertThat(last().problems()).hasSize(1));
+            await().untilAsserted(() -> assertThat(last().problems()).hasSize(1));
         }
     }
 

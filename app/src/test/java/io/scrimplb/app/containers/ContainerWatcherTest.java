@@ -1,17 +1,16 @@
 package io.scrimplb.app.containers;
 
-import static org.junit.jupiter.api.Assertions.assertTimeout;
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static io.scrimplb.app.containers.ScriptedEngine.container;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.config.DockerConfig;
 import io.scrimplb.app.containers.engine.EngineClient;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -29,6 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -100,8 +100,7 @@ final class ContainerWatcherTest {
     }
 
     private void awaitAnnounced(String... identities) {
-        await()
-                .untilAsserted(() -> assertThat(announced).last().isEqualTo(List.of(identities)));
+        await().untilAsserted(() -> assertThat(announced).last().isEqualTo(List.of(identities)));
     }
 
     private void awaitProblem(String words) {
@@ -111,9 +110,8 @@ final class ContainerWatcherTest {
     /** Returns when all earlier events have had their effect. */
     private void settle(String name) {
         engine.run(container(name, "127.0.0.1", port, "scrimp.domains=" + name + ".test"));
-        await()
-                .until(() ->
-                        applications.stream().anyMatch(one -> one.name().equals(name) && one.applicationPort() != 0));
+        await().until(() ->
+                applications.stream().anyMatch(one -> one.name().equals(name) && one.applicationPort() != 0));
     }
 
     @Test

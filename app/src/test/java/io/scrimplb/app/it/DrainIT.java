@@ -88,7 +88,10 @@ class DrainIT {
         balancer = site.balancer(config -> {
             ObjectNode own = config.putObject("load-balancer-config");
             String never = NEVER.toSeconds() + "s";
-            own.putObject("timeouts").put("drain", never).put("first-byte", never).put("client-idle", never);
+            own.putObject("timeouts")
+                    .put("drain", never)
+                    .put("first-byte", never)
+                    .put("client-idle", never);
             own.putObject("access-log").put("format", "json").put("target", accessLog.toString());
         });
         site.embeddedBackend("web", origin.port(), "web.test", port);

@@ -65,7 +65,12 @@ class FirstMachineIT {
     void oneCommandServesAnApplicationWithACertificateFromAcme() throws Exception {
         int httpPort = Ports.listen();
         Pebble pebble = rig.closing(Pebble.startOrSkip(
-                directory, List.of(), "127.0.0.1", new Pebble.Validation(httpPort, port), Duration.ofDays(90), "127.0.0.1"));
+                directory,
+                List.of(),
+                "127.0.0.1",
+                new Pebble.Validation(httpPort, port),
+                Duration.ofDays(90),
+                "127.0.0.1"));
         SSLContext trust = Trust.in(CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(pebble.root().getBytes(UTF_8))));
         settings.put("https-redirect-port", httpPort)
@@ -75,7 +80,8 @@ class FirstMachineIT {
                 .put("http-port", httpPort)
                 .put("check", false);
 
-        machine.startBalancer("--app", "blog=" + application("blog").port() + ",blog.test@" + port, "--acme", "me@example.com");
+        machine.startBalancer(
+                "--app", "blog=" + application("blog").port() + ",blog.test@" + port, "--acme", "me@example.com");
 
         Waiting.until("a client that trusts only the CA is served", () -> {
             try (HttpClientConnection client = HttpClientConnection.tls(port, "blog.test", trust)) {
@@ -83,7 +89,9 @@ class FirstMachineIT {
             }
         });
         // The redirect names the default HTTPS port, which depends on whether the process may bind port 443.
-        assertThat(HttpClientConnection.get(httpPort, "blog.test", "/a?b").headers().get("location"))
+        assertThat(HttpClientConnection.get(httpPort, "blog.test", "/a?b")
+                        .headers()
+                        .get("location"))
                 .matches("https://blog\\.test(:\\d+)?/a\\?b");
     }
 
@@ -114,8 +122,11 @@ class FirstMachineIT {
         HttpClientConnection slow = beginSlowRequest();
 
         Scrimp deploy = deploy("--", "sh", "-c", "echo restart now; read restarted");
-        Waiting.until("the deploy has begun", () -> !JSON.readTree(machine.admin().get("/api/v1/deploys").body())
-                .path("running").isEmpty());
+        Waiting.until(
+                "the deploy has begun",
+                () -> !JSON.readTree(machine.admin().get("/api/v1/deploys").body())
+                        .path("running")
+                        .isEmpty());
         await("the command waits for the running request")
                 .during(Duration.ofSeconds(1))
                 .until(() -> !deploy.stdout().contains("restart now"));
@@ -127,7 +138,9 @@ class FirstMachineIT {
         HttpClientConnection client = rig.closing(new HttpClientConnection(port));
         FutureTask<HttpClientConnection.Reply> held = new FutureTask<>(() -> client.post(HOST, "/"));
         new Thread(held, "client").start();
-        Waiting.until("the request is held", () -> held.isDone() || machine.admin().status().toString().contains("\"waiting\":1"));
+        Waiting.until(
+                "the request is held",
+                () -> held.isDone() || machine.admin().status().toString().contains("\"waiting\":1"));
         old.close();
         deploy.say("");
         deploy.awaitStdout(line -> line.startsWith("waiting until"), "that it waits for the application");
@@ -146,7 +159,9 @@ class FirstMachineIT {
 
         Scrimp deploy = deploy("--to", "" + application("moved").port());
         Waiting.routed(port, HOST, "moved");
-        await("the deploy waits for the running request").during(Duration.ofSeconds(1)).until(deploy::isAlive);
+        await("the deploy waits for the running request")
+                .during(Duration.ofSeconds(1))
+                .until(deploy::isAlive);
         slowRequestReleased.countDown();
         assertThat(deploy.awaitExit()).as(deploy::report).isZero();
         old.close();
@@ -168,16 +183,24 @@ class FirstMachineIT {
         Matcher link = Pattern.compile("/#/login/(\\S+)").matcher(machine.run("console"));
         assertThat(link.find()).isTrue();
         String ticket = Site.object().put("ticket", link.group(1)).toString();
-        String token = JSON.readTree(api("POST", "session", "", ticket).body()).required("token").asText();
-        assertThat(api("POST", "session", "", ticket).statusCode()).as("a used link").isEqualTo(401);
+        String token = JSON.readTree(api("POST", "session", "", ticket).body())
+                .required("token")
+                .asText();
+        assertThat(api("POST", "session", "", ticket).statusCode())
+                .as("a used link")
+                .isEqualTo(401);
 
         assertThat(api("GET", "overview", token, "").statusCode()).isEqualTo(200);
-        Waiting.until("the application is listed", () -> api("GET", "applications", token, "").body().contains("\"blog\""));
+        Waiting.until(
+                "the application is listed",
+                () -> api("GET", "applications", token, "").body().contains("\"blog\""));
         api("PATCH", "config/applications/blog", token, "{\"maintenance\": {\"message\": \"back soon\"}}");
         Waiting.until("clients see the change", () -> get("/").contains("back soon"));
 
         api("DELETE", "session", token, "");
-        Waiting.until("the session has ended", () -> api("GET", "applications", token, "").statusCode() == 401);
+        Waiting.until(
+                "the session has ended",
+                () -> api("GET", "applications", token, "").statusCode() == 401);
     }
 
     @Test
@@ -186,7 +209,9 @@ class FirstMachineIT {
         Path chain = directory.resolve("chain.pem");
         Path key = directory.resolve("key.pem");
         authority.issue(HOST).write(chain, key);
-        settings.put("https-redirect-port", "off").put("tls-chain-location", chain.toString()).put("tls-key-location", key.toString());
+        settings.put("https-redirect-port", "off")
+                .put("tls-chain-location", chain.toString())
+                .put("tls-key-location", key.toString());
         int tcpPort = Ports.listen();
         int udpPort = Ports.listen();
         InetAddress loopback = InetAddress.getLoopbackAddress();
@@ -197,11 +222,14 @@ class FirstMachineIT {
                 "--app=raw=" + application("raw").port() + "/tcp@" + tcpPort,
                 "--app=echo=" + udpServer.getLocalPort() + "/udp@" + udpPort);
 
-        HttpClient client = HttpClient.newBuilder().sslContext(Trust.in(authority)).build();
-        HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + HOST + ":" + port)).build();
+        HttpClient client =
+                HttpClient.newBuilder().sslContext(Trust.in(authority)).build();
+        HttpRequest request = HttpRequest.newBuilder(URI.create("https://" + HOST + ":" + port))
+                .build();
         Waiting.until("HTTP/2 is served", () -> {
             HttpResponse<String> response = client.send(request, HttpResponse.BodyHandlers.ofString());
-            return response.version() == HttpClient.Version.HTTP_2 && response.body().equals("blog");
+            return response.version() == HttpClient.Version.HTTP_2
+                    && response.body().equals("blog");
         });
         Waiting.routed(tcpPort, "any.test", "raw");
 
@@ -261,7 +289,8 @@ class FirstMachineIT {
 
     /** Calls the admin API, anonymously if the token is empty. */
     private HttpResponse<String> api(String method, String path, String token, String body) throws Exception {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + machine.admin().port() + "/api/v1/" + path))
+        HttpRequest.Builder request = HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + machine.admin().port() + "/api/v1/" + path))
                 .method(method, HttpRequest.BodyPublishers.ofString(body));
         if (!token.isEmpty()) {
             request.header("Authorization", "Bearer " + token);

@@ -167,9 +167,7 @@ class FullHeapIT {
         long seconds = Long.getLong("scrimp.test.steady-seconds", 2);
         Load load = rig.closing(new Load(port, "blog.test", 2_000));
         Waiting.until(
-                "all requests are answered",
-                PATIENCE.plusSeconds(seconds),
-                () -> load.answered() >= 2_000 * seconds);
+                "all requests are answered", PATIENCE.plusSeconds(seconds), () -> load.answered() >= 2_000 * seconds);
         long rate = load.rate();
         load.close();
 

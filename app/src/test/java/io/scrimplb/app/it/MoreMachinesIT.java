@@ -33,8 +33,11 @@ class MoreMachinesIT {
 
         home.start("backend", "--join", invitation, "--app", application("shop", port));
         Waiting.routed(port, HOST, "shop");
-        Waiting.until("the status lists it", () -> !first.admin().endpoints("shop").isEmpty());
-        assertThat(first.admin().endpoints("shop")).as("tunnel addresses").allMatch(address -> address.startsWith("[100:"));
+        Waiting.until(
+                "the status lists it", () -> !first.admin().endpoints("shop").isEmpty());
+        assertThat(first.admin().endpoints("shop"))
+                .as("tunnel addresses")
+                .allMatch(address -> address.startsWith("[100:"));
 
         Scrimp stranger = machine("stranger").start("backend", "--join", invitation);
         assertThat(stranger.awaitExit()).isNotZero();
@@ -50,20 +53,33 @@ class MoreMachinesIT {
         int secondPort = Ports.listen();
         Machine first = machine("first");
         Machine second = machine("second");
-        first.config().putObject("load-balancer-config").putArray("allowed-listen-ports").add(port);
-        second.config().putObject("load-balancer-config").putArray("allowed-listen-ports").add(secondPort);
+        first.config()
+                .putObject("load-balancer-config")
+                .putArray("allowed-listen-ports")
+                .add(port);
+        second.config()
+                .putObject("load-balancer-config")
+                .putArray("allowed-listen-ports")
+                .add(secondPort);
         Scrimp firstProcess = first.startBalancer();
         second.startBalancer("--join", invitation(first.run("invite", "second", "--role", "lb")));
         Machine web = machine("web");
-        web.start("backend", "--join", invitation(first.run("invite", "web")),
-                "--app", application("shop", port), "--app", application("blog", secondPort));
+        web.start(
+                "backend",
+                "--join",
+                invitation(first.run("invite", "web")),
+                "--app",
+                application("shop", port),
+                "--app",
+                application("blog", secondPort));
         Waiting.routed(port, HOST, "shop");
         Waiting.routed(secondPort, "blog.test", "blog");
 
         firstProcess.kill();
         firstProcess.awaitExit();
 
-        assertThat(HttpClientConnection.get(secondPort, "blog.test", "/").body()).isEqualTo("blog");
+        assertThat(HttpClientConnection.get(secondPort, "blog.test", "/").body())
+                .isEqualTo("blog");
         web.start("add", application("wiki", secondPort));
         Waiting.routed(secondPort, "wiki.test", "wiki");
     }
@@ -83,7 +99,9 @@ class MoreMachinesIT {
         assertThat(answers()).containsExactly("staying");
 
         backend.kill();
-        Waiting.until("the dead machine is removed", () -> admin.endpoints("shop").equals(List.of("127.0.0.1:" + staying.port())));
+        Waiting.until(
+                "the dead machine is removed",
+                () -> admin.endpoints("shop").equals(List.of("127.0.0.1:" + staying.port())));
         assertThat(answers()).containsExactly("staying");
     }
 
@@ -94,14 +112,17 @@ class MoreMachinesIT {
         site.backend("shop-1.0.0", rig.closing(TestEndpoint.named("old")).port(), HOST, port);
         Waiting.routed(port, HOST, "old");
         site.backend("shop-2.0.0", rig.closing(TestEndpoint.named("new")).port(), HOST, port);
-        Waiting.until("both versions are announced", () -> admin.endpoints("shop").size() == 2);
+        Waiting.until(
+                "both versions are announced", () -> admin.endpoints("shop").size() == 2);
         assertThat(answers()).containsExactly("old");
 
         String address = "--admin-address=127.0.0.1:" + admin.port();
-        assertThat(rig.scrimp("promote", address, "shop", "2.0.0").start().awaitExit()).isZero();
+        assertThat(rig.scrimp("promote", address, "shop", "2.0.0").start().awaitExit())
+                .isZero();
         Waiting.until("only the new version serves", () -> answers().equals(Set.of("new")));
 
-        assertThat(rig.scrimp("rollback", address, "shop", "2.0.0").start().awaitExit()).isZero();
+        assertThat(rig.scrimp("rollback", address, "shop", "2.0.0").start().awaitExit())
+                .isZero();
         Waiting.until("only the old version serves", () -> answers().equals(Set.of("old")));
     }
 

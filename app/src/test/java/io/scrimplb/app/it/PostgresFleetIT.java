@@ -293,8 +293,7 @@ class PostgresFleetIT {
         DatabaseBalancer first = all.get(0);
         ways("push", "push", "push");
         JsonNode documents = first.get("config").path("documents");
-        JsonNode history =
-                Awaitility.await().atMost(PATIENCE).until(() -> history(first), read -> read.size() > 2);
+        JsonNode history = Awaitility.await().atMost(PATIENCE).until(() -> history(first), read -> read.size() > 2);
         assertThat(first.storeCommand("move --to embedded").awaitExit()).isZero();
         for (DatabaseBalancer balancer : all) {
             assertThat(balancer.process().report()).doesNotContain(PostgresServer.PASSWORD);

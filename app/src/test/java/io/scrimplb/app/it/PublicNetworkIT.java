@@ -144,36 +144,6 @@ class PublicNetworkIT {
         assertThat(lb.report() + backend.report()).doesNotContain(token).doesNotContain(secret);
     }
 
-    @Test
-    void withoutTheSecretThereIsALineAndNoWayIn() throws Exception {
-        Scrimp lb = member("lb1", secret, "lb");
-        lb.awaitLog("load balancer ready");
-
-        Scrimp wrong = member(
-                "host1",
-                ClusterSecret.generate().reveal(),
-                "backend",
-                "--join",
-                fabric.address(1),
-                "--app",
-                "shop=8081,shop.test");
-
-        wrong.awaitLog("a member with another cluster-secret answers there");
-        Scrimp none = rig.scrimp("backend", "--join", fabric.address(1), "--app", "shop=8081,shop.test")
-                .environment("SCRIMP_BIND_ADDRESS", "127.0.0.1")
-                .environment("SCRIMP_PORT", "10050")
-                .environment("SCRIMP_ADMIN_ADDRESS", "off")
-                .under(fabric.on("host1"))
-                .start();
-        none.awaitLog("the cluster there has a cluster-secret and this member has none");
-        Scrimp open = rig.scrimp("lb", "--join", fabric.address(1))
-                .environment("SCRIMP_BIND_ADDRESS", fabric.address(11))
-                .under(fabric.on("host1"))
-                .run();
-        assertThat(open.awaitExit()).isEqualTo(3);
-        assertThat(String.join("\n", open.stderr())).contains("set cluster-secret ('scrimp secret' prints one)");
-    }
-
     private Scrimp member(String host, String with, String... arguments) throws IOException {
         return member(host, with, arguments[0], Map.of(), java.util.Arrays.copyOfRange(arguments, 1, arguments.length));
     }

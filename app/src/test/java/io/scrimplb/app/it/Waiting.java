@@ -44,10 +44,7 @@ final class Waiting {
     /** As {@link #until}, but looks more often. For a test that holds the time against a limit. */
     static Duration timed(String description, Callable<Boolean> condition) {
         return await(
-                description,
-                PATIENCE,
-                waited -> shorter(waited.dividedBy(2 * PAUSES_PER_WAIT), FINE_PAUSE),
-                condition);
+                description, PATIENCE, waited -> shorter(waited.dividedBy(2 * PAUSES_PER_WAIT), FINE_PAUSE), condition);
     }
 
     /** @param pause the least pause after so long a wait */

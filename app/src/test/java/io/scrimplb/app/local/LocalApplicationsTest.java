@@ -31,7 +31,6 @@ import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -54,7 +53,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 final class LocalApplicationsTest {
-
 
     @TempDir
     Path directory;
@@ -116,9 +114,8 @@ final class LocalApplicationsTest {
                 assertThat(ask(port, "GET /").status()).isEqualTo(502);
                 assertThat(local.failing()).isEmpty();
             } else {
-                await()
-                        .untilAsserted(() -> assertThatThrownBy(() -> new Socket("127.0.0.1", port).close())
-                                .isInstanceOf(ConnectException.class));
+                await().untilAsserted(() -> assertThatThrownBy(() -> new Socket("127.0.0.1", port).close())
+                        .isInstanceOf(ConnectException.class));
             }
             assertThat(local.problems()).isEmpty();
             assertThat(log.lines("application held")).isEmpty();
@@ -210,8 +207,7 @@ final class LocalApplicationsTest {
                 .contains("unix:" + directory.resolve("s"));
 
         try (ServerSocketChannel application = listen()) {
-            await()
-                    .until(() -> !refuses(port) && local.problems().isEmpty());
+            await().until(() -> !refuses(port) && local.problems().isEmpty());
         }
         // The file of the socket is still there.
         await().until(() -> refuses(port));
@@ -269,12 +265,11 @@ final class LocalApplicationsTest {
         Path moved = Files.move(directory.resolve("site"), directory.resolve("moved"));
         local.serve(Map.of("site", site, "api", socket(), "fine", files("fine")));
 
-        await()
-                .until(() -> local.failing().stream()
-                        .map(Application::nameIn)
-                        .sorted()
-                        .toList()
-                        .equals(List.of("api", "site")));
+        await().until(() -> local.failing().stream()
+                .map(Application::nameIn)
+                .sorted()
+                .toList()
+                .equals(List.of("api", "site")));
 
         Files.move(moved, directory.resolve("site"));
         try (ServerSocketChannel application = listen()) {

@@ -18,7 +18,6 @@ import java.util.stream.Stream;
 /** A client that sends its bytes as they are, which libraries do not. Each character stands for one byte. */
 public final class RawHttp implements AutoCloseable {
 
-
     private final Socket socket = new Socket();
     private final InputStream in;
 

@@ -26,8 +26,7 @@ class ConnectProbeTest {
             InetSocketAddress open = new InetSocketAddress(LOOPBACK, server.getLocalPort());
             InetSocketAddress unknown = InetSocketAddress.createUnresolved("nowhere.invalid", 80);
 
-            Map<InetSocketAddress, Result> results =
-                    ConnectProbe.connect(List.of(open, closed, unknown), PATIENCE);
+            Map<InetSocketAddress, Result> results = ConnectProbe.connect(List.of(open, closed, unknown), PATIENCE);
 
             assertThat(results)
                     .containsExactly(

@@ -10,7 +10,6 @@ import java.net.InetSocketAddress;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -102,8 +101,7 @@ final class PortWatchTest {
         try (ServerSocketChannel server = listen(address)) {
             int seen = 0;
             for (int i = 0; i < 40; i++) {
-                assertThat(ConnectProbe.connect(List.of(address), PATIENCE))
-                        .containsValue(ConnectProbe.Result.OPEN);
+                assertThat(ConnectProbe.connect(List.of(address), PATIENCE)).containsValue(ConnectProbe.Result.OPEN);
                 try (SocketChannel accepted = server.accept()) {
                     seen += accepted == null ? 0 : 1;
                 }

@@ -1,7 +1,5 @@
 package io.scrimplb.app.runtime;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.GeneratedPage;
@@ -38,6 +36,7 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.telemetry.UpstreamCondition;
 import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.seed.SeedPublisher.PushResult;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.Prerequisite;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -59,6 +58,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

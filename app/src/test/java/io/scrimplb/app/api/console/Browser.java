@@ -1,6 +1,7 @@
 package io.scrimplb.app.api.console;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
+
 import io.scrimplb.testing.Prerequisite;
 import java.io.File;
 import java.io.IOException;

@@ -1,7 +1,5 @@
 package io.scrimplb.app.edge.abuse;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.FeatureContext;
@@ -16,6 +14,7 @@ import io.scrimplb.proxy.filter.ClientRates;
 import io.scrimplb.proxy.filter.RateLimit;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.seed.io.IpLiteral;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -28,6 +27,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

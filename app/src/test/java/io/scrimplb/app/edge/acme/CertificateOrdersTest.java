@@ -12,7 +12,6 @@ import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.process.state.StateDirectory;
 import java.net.URI;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
@@ -61,8 +60,7 @@ class CertificateOrdersTest {
             tick(orders);
 
             assertThat(state.ledger().host(HOST).reason()).contains("did not end within");
-            await()
-                    .until(() -> orderThreads.stream().noneMatch(Thread::isAlive));
+            await().until(() -> orderThreads.stream().noneMatch(Thread::isAlive));
             now = state.ledger().nextAttempt(HOST, now);
             tick(orders);
             authority.awaitCalls(2);

@@ -1,7 +1,5 @@
 package io.scrimplb.app.edge.acme;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
@@ -14,6 +12,7 @@ import io.scrimplb.app.feature.peers.Topic;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.wire.WireLimits;
 import io.scrimplb.proxy.spec.ChallengeSpec;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.URI;
 import java.nio.file.Path;
@@ -32,6 +31,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;

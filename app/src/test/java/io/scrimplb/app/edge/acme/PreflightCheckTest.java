@@ -48,9 +48,7 @@ class PreflightCheckTest {
     void bodiesOfErrorsAndTheRestOfLongBodiesAreSkipped() throws Exception {
         assertThat(look("HTTP/1.1 404 Not Found\r\nContent-Length: 17\r\n\r\n", PATIENCE))
                 .isEqualTo(new PreflightCheck.Result(PreflightCheck.Outcome.OTHER, "status 404"));
-        assertThat(look(
-                        "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n" + "x".repeat(2_001),
-                        PATIENCE))
+        assertThat(look("HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n" + "x".repeat(2_001), PATIENCE))
                 .isEqualTo(new PreflightCheck.Result(PreflightCheck.Outcome.OTHER, "status 200"));
     }
 

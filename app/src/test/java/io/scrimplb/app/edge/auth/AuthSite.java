@@ -1,7 +1,8 @@
 package io.scrimplb.app.edge.auth;
 
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import com.sun.net.httpserver.Headers;
 import com.sun.net.httpserver.HttpExchange;
 import io.scrimplb.app.config.ConfigException;

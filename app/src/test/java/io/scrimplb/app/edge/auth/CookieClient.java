@@ -1,6 +1,7 @@
 package io.scrimplb.app.edge.auth;
 
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

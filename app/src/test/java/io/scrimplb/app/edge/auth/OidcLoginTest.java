@@ -26,7 +26,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -87,9 +86,7 @@ class OidcLoginTest {
                 .load(new LoadRequest(
                         Optional.of(configure("@example.com")), Optional.of(Role.LOAD_BALANCER), Overrides.NONE));
         balancer = LoadBalancer.start(config, new ListenDefaults(InetAddress.getLoopbackAddress(), port, tlsPort));
-        await()
-                .ignoreExceptions()
-                .until(() -> new CookieClient(port).open(WIKI).status() == 302);
+        await().ignoreExceptions().until(() -> new CookieClient(port).open(WIKI).status() == 302);
     }
 
     private Path configure(String changing) throws IOException {
@@ -497,8 +494,7 @@ class OidcLoginTest {
         configure("bob@example.com");
         balancer.reload();
 
-        await()
-                .until(() -> browser.open("https://changing.test/").status() == 403);
+        await().until(() -> browser.open("https://changing.test/").status() == 403);
     }
 
     @Test
@@ -522,8 +518,7 @@ class OidcLoginTest {
         logIn(WIKI);
         provider.away = true;
         try {
-            Reply refusal = await()
-                    .until(() -> new CookieClient(port).open(WIKI), reply -> reply.status() != 302);
+            Reply refusal = await().until(() -> new CookieClient(port).open(WIKI), reply -> reply.status() != 302);
 
             assertThat(refusal.status()).isEqualTo(503);
             assertThat(refusal.header("X-Scrimp-Error")).isEqualTo("login-unavailable");
@@ -534,8 +529,7 @@ class OidcLoginTest {
         } finally {
             provider.away = false;
             for (String page : List.of(WIKI, WIKI + "second")) {
-                await()
-                        .until(() -> new CookieClient(port).open(page).status() == 302);
+                await().until(() -> new CookieClient(port).open(page).status() == 302);
             }
         }
     }
@@ -548,15 +542,13 @@ class OidcLoginTest {
 
     @Test
     void theLoadBalancerServesItsOwnProviderWithAPrivateAuthority() throws IOException {
-        Reply redirect = await()
-                .until(() -> browser.open("https://served.test/"), reply -> reply.status() == 302);
+        Reply redirect = await().until(() -> browser.open("https://served.test/"), reply -> reply.status() == 302);
         browser.open(served.authorize(redirect.header("Location"), claims -> claims.put("email_verified", false)));
 
         assertThat(browser.open("https://served.test/").body()).contains("X-webauth-user=[u-1]");
         assertThat(browser.open("https://distrusted.test/").status()).isEqualTo(503);
-        await()
-                .until(() -> browser.open("https://distrusted.test/").status() == 503
-                        && admin("status").contains("set oidc.ca"));
+        await().until(() -> browser.open("https://distrusted.test/").status() == 503
+                && admin("status").contains("set oidc.ca"));
     }
 
     @Test
@@ -599,10 +591,9 @@ class OidcLoginTest {
         browser.open("https://open.test/last?code=DE&id_token_hint=" + provider.secrets.get(0));
 
         Path log = directory.resolve("access.log");
-        await()
-                .untilAsserted(() -> assertThat(log)
-                        .content()
-                        .contains("/last?code=DE&id_token_hint=***", "/application?code=***&", "/callback?code=***&"));
+        await().untilAsserted(() -> assertThat(log)
+                .content()
+                .contains("/last?code=DE&id_token_hint=***", "/application?code=***&", "/callback?code=***&"));
         assertThat(Files.readString(log) + admin("status"))
                 .doesNotContain(provider.secrets)
                 .doesNotContain(browser.cookies("wiki.test").values())

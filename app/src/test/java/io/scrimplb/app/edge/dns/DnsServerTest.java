@@ -46,13 +46,10 @@ class DnsServerTest {
         await().until(() -> closing.getState() == Thread.State.TIMED_WAITING || !closing.isAlive());
         goOn.complete(null);
 
-        await()
-                .ignoreException(BindException.class)
-                .untilAsserted(() -> new DatagramSocket(address).close());
-        await()
-                .untilAsserted(() -> assertThatThrownBy(
-                                () -> new Socket(address.getAddress(), address.getPort()).close())
-                        .isInstanceOf(ConnectException.class));
+        await().ignoreException(BindException.class).untilAsserted(() -> new DatagramSocket(address).close());
+        await().untilAsserted(() -> assertThatThrownBy(
+                        () -> new Socket(address.getAddress(), address.getPort()).close())
+                .isInstanceOf(ConnectException.class));
     }
 
     private static DnsServer server(InetSocketAddress address) {

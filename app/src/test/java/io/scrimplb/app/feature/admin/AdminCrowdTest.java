@@ -1,10 +1,9 @@
 package io.scrimplb.app.feature.admin;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.process.StartException;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -15,6 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 

@@ -1,15 +1,14 @@
 package io.scrimplb.app.feature.admin;
 
-import static org.junit.jupiter.api.Assertions.assertTimeout;
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.scrimplb.app.process.StartException;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -23,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

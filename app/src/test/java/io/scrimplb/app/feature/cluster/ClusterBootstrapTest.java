@@ -1,7 +1,5 @@
 package io.scrimplb.app.feature.cluster;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -15,12 +13,14 @@ import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 

@@ -24,7 +24,6 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +37,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The test plays php-fpm, so that it decides when each byte comes. The real one is in WordPressIT. */
 final class FastCgiTest {
-
 
     @TempDir
     Path directory;
@@ -313,8 +311,7 @@ final class FastCgiTest {
         try (ServerSocketChannel back = ServerSocketChannel.open(StandardProtocolFamily.UNIX)) {
             Files.delete(socket.getPath());
             back.bind(socket);
-            await()
-                    .until(() -> !site.isFailing() && site.problems().isEmpty());
+            await().until(() -> !site.isFailing() && site.problems().isEmpty());
         }
     }
 

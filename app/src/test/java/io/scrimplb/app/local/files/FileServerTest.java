@@ -19,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -34,7 +33,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class FileServerTest {
-
 
     @TempDir
     Path directory;
@@ -254,9 +252,8 @@ final class FileServerTest {
         Files.delete(current);
         site.link("current", "../site-private");
         assertThat(ask(port, "GET /key").status()).isEqualTo(503);
-        await()
-                .untilAsserted(() ->
-                        assertThat(site.problems()).singleElement().asString().contains("leads out of allowed-dirs"));
+        await().untilAsserted(() ->
+                assertThat(site.problems()).singleElement().asString().contains("leads out of allowed-dirs"));
     }
 
     @Test

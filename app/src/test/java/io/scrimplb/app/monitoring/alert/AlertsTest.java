@@ -135,13 +135,11 @@ class AlertsTest {
 
     /** Only the webhook takes real time. */
     private void advanceUntil(BooleanSupplier done) {
-        await().pollInSameThread()
-                .pollInterval(Duration.ofMillis(2))
-                .until(() -> {
-                    clock.advance(Duration.ofMillis(100));
-                    workers.forEach(worker -> worker.advance(Duration.ofMillis(100)));
-                    return done.getAsBoolean();
-                });
+        await().pollInSameThread().pollInterval(Duration.ofMillis(2)).until(() -> {
+            clock.advance(Duration.ofMillis(100));
+            workers.forEach(worker -> worker.advance(Duration.ofMillis(100)));
+            return done.getAsBoolean();
+        });
     }
 
     private void advance(Duration time) {

@@ -1,13 +1,12 @@
 package io.scrimplb.app.monitoring.doctor;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.app.monitoring.doctor.Diagnosis.Level;
 import io.scrimplb.app.monitoring.doctor.Doctor.Check;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Collections;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class DoctorTest {

@@ -33,7 +33,6 @@ import org.junit.jupiter.api.Test;
 class PortCheckTest {
     private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
-
     private final SimulatedNetwork network = new SimulatedNetwork();
     private final PeerProbe own = join("lb-a", "1.0", Clock.systemUTC(), PATIENCE);
     private PeerProbe other = join("lb-b", "1.0", Clock.systemUTC(), PATIENCE);

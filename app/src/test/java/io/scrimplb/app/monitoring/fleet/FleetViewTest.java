@@ -112,8 +112,7 @@ final class FleetViewTest {
         try (FleetView view = new MonitoredBalancer(lossy, "lb-a", FleetExchange.LIMIT).view) {
 
             // On a busy machine, another one may miss the limit too.
-            ObjectNode answer = await()
-                    .until(
+            ObjectNode answer = await().until(
                             () -> view.read(FleetPart.LOAD_BALANCERS, ""),
                             read -> read.path("answered").toString().equals("[\"lb-a\",\"lb-b\"]"));
 

@@ -34,7 +34,9 @@ class ProcessControlTest {
     void theProcessEndsEvenIfNobodyReadsItsOutput() throws Exception {
         Process process = start(Blocked.class);
 
-        assertThat(process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).as("it has ended").isTrue();
+        assertThat(process.waitFor(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .as("it has ended")
+                .isTrue();
         assertThat(process.exitValue()).isEqualTo(1);
     }
 

@@ -1,12 +1,10 @@
 package io.scrimplb.app.routing.control;
 
-import static org.junit.jupiter.api.Assertions.assertTimeout;
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.registry.LeasedApplication;
@@ -25,6 +23,7 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.testing.AdjustedClock;
+import io.scrimplb.testing.Part;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Clock;
@@ -42,6 +41,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ControlLoopTest {

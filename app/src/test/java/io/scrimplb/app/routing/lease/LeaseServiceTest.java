@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.lease;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -35,6 +33,7 @@ import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.SpecProblem;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import java.lang.ref.WeakReference;
 import java.net.InetAddress;
@@ -51,6 +50,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -147,7 +147,9 @@ class LeaseServiceTest {
     }
 
     private LeaseView announce(LeaseRequest request) throws Exception {
-        return leases.announce(request).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).result();
+        return leases.announce(request)
+                .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+                .result();
     }
 
     @Test

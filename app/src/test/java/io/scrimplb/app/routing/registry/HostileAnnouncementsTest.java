@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.ApplicationDefaults;
@@ -11,12 +9,14 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.ProxyOptions;
 import io.scrimplb.testing.LiveHeap;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.RefusingAddress;
 import io.scrimplb.testing.TestSize;
 import java.lang.management.ManagementFactory;
 import java.lang.management.ThreadMXBean;
 import java.util.List;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 

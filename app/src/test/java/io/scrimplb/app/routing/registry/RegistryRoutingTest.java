@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static io.scrimplb.app.routing.registry.TestCluster.application;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.app.routing.registry.TestCluster.httpAt;
@@ -14,10 +12,12 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.testing.Part;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class RegistryRoutingTest {

@@ -1,11 +1,10 @@
 package io.scrimplb.app.routing.rollout;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.RolloutSettings;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -13,6 +12,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 

@@ -1,7 +1,5 @@
 package io.scrimplb.app.routing.rollout;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -9,11 +7,13 @@ import io.scrimplb.app.config.ApplicationVersion;
 import io.scrimplb.app.config.RolloutSettings.Prefer;
 import io.scrimplb.proxy.spec.SplitSpec;
 import io.scrimplb.proxy.telemetry.LatencyDistribution;
+import io.scrimplb.testing.Part;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

@@ -15,7 +15,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
@@ -58,11 +57,10 @@ final class OutboundTunnelsTest {
             tunnels.viewChanged(new ClusterView(SELF, List.of(lb, SELF), Set.of()));
             port.accept().close();
 
-            await()
-                    .untilAsserted(() -> assertThat(problems(tunnels, later))
-                            .singleElement()
-                            .asString()
-                            .startsWith("tunnel to 127.0.0.1:" + port.getLocalPort() + " is down (it "));
+            await().untilAsserted(() -> assertThat(problems(tunnels, later))
+                    .singleElement()
+                    .asString()
+                    .startsWith("tunnel to 127.0.0.1:" + port.getLocalPort() + " is down (it "));
             assertThat(problems(tunnels, before.plusSeconds(4))).isEmpty();
             assertThat(tunnels.count()).isZero();
 

@@ -130,8 +130,7 @@ final class ConsoleLoginTest {
                 .containsExactly("https://" + HOST + ":" + lb.https + "/");
 
         // Wrong tokens from the same address keep out neither a session nor the admin address.
-        await()
-                .pollInterval(Duration.ofMillis(1))
+        await().pollInterval(Duration.ofMillis(1))
                 .until(() -> ask("GET /metrics", "", bearer("scrimp-api-a.b")).status() == 429);
         assertThat(lb.admin("GET /metrics", "", "wrong").status()).isEqualTo(401);
         String owner = bearer(token(redeem(lb, ticket)));
@@ -157,19 +156,17 @@ final class ConsoleLoginTest {
         lb.start(console(""));
         InProcessBalancer other = balancer("b").joining(lb).start(console(""));
         for (InProcessBalancer each : List.of(lb, other)) {
-            await()
-                    .until(() -> each.admin("GET /api/v1/config", "")
-                                    .json()
-                                    .at("/load-balancers/present")
-                                    .size()
-                            == 2);
+            await().until(() -> each.admin("GET /api/v1/config", "")
+                            .json()
+                            .at("/load-balancers/present")
+                            .size()
+                    == 2);
         }
 
         JsonNode link = lb.admin("POST /api/v1/tickets", "").json();
         String ticket = link.path("ticket").asText();
         assertThat(link.path("url").asText()).isEqualTo("https://" + HOST + ":" + lb.https + "/#/login/" + ticket);
-        await()
-                .until(() -> other.admin("GET /api/v1/tokens", "").body().contains("link"));
+        await().until(() -> other.admin("GET /api/v1/tokens", "").body().contains("link"));
         String owner = token(redeem(other, ticket));
         await().until(() -> who(owner).equals("console operator true"));
         assertThat(redeem(lb, ticket).status()).isEqualTo(401);
@@ -223,8 +220,7 @@ final class ConsoleLoginTest {
         assertThat(logIn("eve", "secret", "X-Forwarded-For: 203.0.113.8").status())
                 .isEqualTo(401);
 
-        await()
-                .pollInterval(Duration.ofMillis(1))
+        await().pollInterval(Duration.ofMillis(1))
                 .until(() ->
                         logIn("admin", "guess", "X-Forwarded-For: 203.0.113.7").status() == 403);
         assertThat(logIn("admin", "secret", "X-Forwarded-For: 203.0.113.9").status())
@@ -280,8 +276,7 @@ final class ConsoleLoginTest {
         lb.start(login + console("login: sso, operators: {groups: admins}, viewers: {emails: '@a.test'}"));
 
         assertThat(ask("GET" + SESSION, "").json().path("login-url").asText()).isEqualTo("/login");
-        await()
-                .until(() -> ask("GET /login", "", "Remote-Groups: admins").status() == 401);
+        await().until(() -> ask("GET /login", "", "Remote-Groups: admins").status() == 401);
         assertThat(ask("GET /login", "", "Cookie: Remote-Email=eve@b.test", "Remote-Groups: admins")
                         .status())
                 .isEqualTo(403);
@@ -303,8 +298,7 @@ final class ConsoleLoginTest {
                                 .formatted(provider.url(), TestProvider.CLIENT, TestProvider.SECRET)
                         + console("login: sso, operators: {emails: anna@a.test}"));
 
-        Response begun = await()
-                .until(() -> ask("GET /login", "", "Accept: text/html"), one -> one.status() == 302);
+        Response begun = await().until(() -> ask("GET /login", "", "Accept: text/html"), one -> one.status() == 302);
         String callback =
                 provider.authorize(begun.headers("Location").get(0), claims -> claims.put("email", "anna@a.test"));
         Response back = ask("GET " + callback.replaceFirst("https://[^/]+", ""), "", cookie(begun));
@@ -345,8 +339,7 @@ final class ConsoleLoginTest {
                 .startsWith("http://127.0.0.1:");
 
         lb.reload(applications + console(""));
-        await()
-                .ignoreExceptionsInstanceOf(IOException.class)
+        await().ignoreExceptionsInstanceOf(IOException.class)
                 .until(() -> ask("GET" + SESSION, "").body().contains("ways"));
         await().until(() -> lb.plain(HOST, "GET /").status() / 100 == 3);
         assertThat(lb.plain("x.a.test", "GET /").body()).isEqualTo("all");

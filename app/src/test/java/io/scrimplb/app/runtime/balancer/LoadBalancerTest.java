@@ -17,7 +17,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -54,10 +53,9 @@ final class LoadBalancerTest {
     }
 
     private void assertNoThreadIsLeft() {
-        await()
-                .untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
-                        .filteredOn(thread -> !before.contains(thread))
-                        .noneMatch(thread -> thread.getName().startsWith("scrimp-")));
+        await().untilAsserted(() -> assertThat(Thread.getAllStackTraces().keySet())
+                .filteredOn(thread -> !before.contains(thread))
+                .noneMatch(thread -> thread.getName().startsWith("scrimp-")));
     }
 
     @ParameterizedTest
@@ -76,8 +74,7 @@ final class LoadBalancerTest {
     @Test
     void afterTheReleaseOnlyThePortsForClientsAreOpen() throws Exception {
         try (LoadBalancer balancer = start()) {
-            await()
-                    .until(() -> balancer.notReady().isEmpty());
+            await().until(() -> balancer.notReady().isEmpty());
 
             balancer.release();
 

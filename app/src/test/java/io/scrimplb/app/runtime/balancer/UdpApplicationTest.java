@@ -56,18 +56,15 @@ final class UdpApplicationTest {
     }
 
     private void awaitDatagram() {
-        await()
-                .ignoreException(SocketTimeoutException.class)
-                .until(() -> {
-                    send();
-                    application.receive(new DatagramPacket(new byte[1], 1));
-                    return true;
-                });
+        await().ignoreException(SocketTimeoutException.class).until(() -> {
+            send();
+            application.receive(new DatagramPacket(new byte[1], 1));
+            return true;
+        });
     }
 
     private void awaitText(String path, String text) {
-        await()
-                .untilAsserted(
+        await().untilAsserted(
                         () -> assertThat(lb.admin("GET " + path, "").body()).contains(text));
     }
 
@@ -121,10 +118,9 @@ final class UdpApplicationTest {
     void aServerWithoutABackendIsServedWithoutACheck() throws Exception {
         String body = "{'port': " + application.getLocalPort() + ", 'protocol': 'udp', 'listen-port': " + port + "}";
 
-        await()
-                .untilAsserted(() -> assertThat(
-                                lb.admin("PUT /api/v1/announcements/game", body).body())
-                        .contains("served at udp://*:" + port));
+        await().untilAsserted(() -> assertThat(
+                        lb.admin("PUT /api/v1/announcements/game", body).body())
+                .contains("served at udp://*:" + port));
         awaitDatagram();
     }
 }

@@ -1,7 +1,5 @@
 package io.scrimplb.app.store.embedded;
 
-import org.junit.jupiter.api.Tag;
-import io.scrimplb.testing.Part;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.feature.peers.SimulatedNetwork;
@@ -13,6 +11,7 @@ import io.scrimplb.app.store.Edits;
 import io.scrimplb.app.store.Revision;
 import io.scrimplb.app.store.SaveResult;
 import io.scrimplb.app.store.StoreException;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -20,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Some load balancers in virtual time, see {@link SimulatedStores}. */
