@@ -7,12 +7,12 @@ import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
  * How long a test waits for something that must happen. The limit only ends a wait that would otherwise hang, and says
- * nothing about speed. JUnit loads this class as an extension, which makes the limit Awaitility's default.
+ * nothing about speed.
  *
  * <p>Most timers of the product are shorter than this limit. If such a timer could bring about the awaited state and so
  * hide a bug, set the timer to {@link #NEVER}.
  */
-public final class Patience implements BeforeAllCallback {
+public final class Patience {
     /** The limit for one wait or read. While debugging, shorten it with {@code -Dscrimp.test.patience-seconds=N}. */
     public static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("scrimp.test.patience-seconds", 180));
 
@@ -21,6 +21,8 @@ public final class Patience implements BeforeAllCallback {
 
     /** The value for a timer of the product that must not expire during a test. */
     public static final Duration NEVER = Duration.ofHours(1);
+
+    private Patience() {}
 
     /**
      * A time limit that only {@code .ci/full} enforces, because it requires a quiet machine. Use it for a test that
@@ -32,8 +34,11 @@ public final class Patience implements BeforeAllCallback {
         return TestSize.of(PATIENCE_MILLIS, millis);
     }
 
-    @Override
-    public void beforeAll(ExtensionContext context) {
-        Awaitility.setDefaultTimeout(PATIENCE);
+    /** Makes {@link #PATIENCE} the default timeout of Awaitility. JUnit loads this extension in every module. */
+    public static final class AwaitilityDefault implements BeforeAllCallback {
+        @Override
+        public void beforeAll(ExtensionContext context) {
+            Awaitility.setDefaultTimeout(PATIENCE);
+        }
     }
 }

@@ -76,7 +76,7 @@ final class FreshConnections implements AutoCloseable {
     public void close() throws IOException, InterruptedException {
         ending = true;
         for (Thread thread : threads) {
-            thread.join(HttpClientConnection.timeoutMillis + 10_000L);
+            thread.join(HttpClientConnection.TIMEOUT_MILLIS + 10_000L);
         }
     }
 }

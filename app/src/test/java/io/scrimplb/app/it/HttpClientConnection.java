@@ -1,5 +1,6 @@
 package io.scrimplb.app.it;
 
+import io.scrimplb.testing.Patience;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -19,11 +20,8 @@ import javax.net.ssl.SSLSocket;
 
 /** One client connection with HTTP/1.1 spoken by hand, so that the Host is ours to choose and nothing is retried. */
 final class HttpClientConnection implements AutoCloseable {
-    /** The limit for a connect or a read in tagged tests and in helper processes. */
-    static final int STRICT_TIMEOUT_MILLIS = 30_000;
-
-    /** The limit in force. {@link Rig} sets it before each test; a JVM runs one test at a time. */
-    static volatile int timeoutMillis = STRICT_TIMEOUT_MILLIS;
+    /** The limit for a connect or a read. */
+    static final int TIMEOUT_MILLIS = Patience.onQuietMachine(30_000);
 
     private final Socket socket;
     private final InputStream in;
@@ -60,8 +58,8 @@ final class HttpClientConnection implements AutoCloseable {
         Socket socket = new Socket();
         try {
             socket.setTcpNoDelay(true);
-            socket.setSoTimeout(timeoutMillis);
-            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), timeoutMillis);
+            socket.setSoTimeout(TIMEOUT_MILLIS);
+            socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), TIMEOUT_MILLIS);
             return socket;
         } catch (IOException e) {
             socket.close();

@@ -98,7 +98,7 @@ final class Load implements AutoCloseable {
     public void close() throws InterruptedException {
         ending = true;
         for (Thread thread : threads) {
-            thread.join(HttpClientConnection.timeoutMillis + 10_000L);
+            thread.join(HttpClientConnection.TIMEOUT_MILLIS + 10_000L);
         }
     }
 }

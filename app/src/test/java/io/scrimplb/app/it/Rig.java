@@ -1,11 +1,11 @@
 package io.scrimplb.app.it;
 
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.scrimplb.app.process.jvm.MemoryPlan;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.Patience;
 import io.scrimplb.testing.Prerequisite;
 import io.scrimplb.testing.TestSize;
 import java.io.File;
@@ -24,7 +24,6 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.AfterEachCallback;
-import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.function.Executable;
 
@@ -32,7 +31,7 @@ import org.junit.jupiter.api.function.Executable;
  * Starts what a test needs and ends all of it after the test, whatever came of it. When a test failed it prints what the
  * processes said; when it passed it makes sure that none of them printed a stack trace.
  */
-final class Rig implements BeforeEachCallback, AfterEachCallback {
+final class Rig implements AfterEachCallback {
     /** As small as an operator would make it, and quick to start. */
     static final List<String> SMALL_JVM = List.of(
             "-Xmx64m",
@@ -165,22 +164,24 @@ final class Rig implements BeforeEachCallback, AfterEachCallback {
         List<String> command = new ArrayList<>(fabric.on(host));
         command.addAll(List.of(
                 thisJava().toString(), "-Xmx16m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData"));
-        URI classes = URI.create(
-                main.getProtectionDomain().getCodeSource().getLocation().toString());
-        command.addAll(List.of("-cp", Path.of(classes).toString(), main.getName()));
+        command.add("-Dscrimp.test.full=" + Boolean.getBoolean("scrimp.test.full"));
+        command.addAll(
+                List.of("-cp", classPathOf(main) + File.pathSeparator + classPathOf(Patience.class), main.getName()));
         command.addAll(List.of(arguments));
         return launch(main.getSimpleName() + " on " + host, command, Path.of("."), Map.of());
     }
 
     /** A main class of these tests that runs on the jar's classes. */
     Scrimp main(Class<?> main, String... jvm) throws IOException {
-        URI classes = URI.create(
-                main.getProtectionDomain().getCodeSource().getLocation().toString());
         List<String> command = new ArrayList<>(List.of(thisJava().toString()));
         command.addAll(List.of(jvm));
-        command.addAll(
-                List.of("-cp", jar() + File.pathSeparator + Path.of(classes).toString(), main.getName()));
+        command.addAll(List.of("-cp", jar() + File.pathSeparator + classPathOf(main), main.getName()));
         return launch(main.getSimpleName(), command, Path.of("."), Map.of());
+    }
+
+    private static Path classPathOf(Class<?> type) {
+        return Path.of(URI.create(
+                type.getProtectionDomain().getCodeSource().getLocation().toString()));
     }
 
     /** A program from a Debian package; without it the test is skipped, but never in a build that counts. */
@@ -273,13 +274,6 @@ final class Rig implements BeforeEachCallback, AfterEachCallback {
                 .as("%s is built; run these tests by 'mvn verify'", jar)
                 .isTrue();
         return jar;
-    }
-
-    /** Clients in the gate are patient. Tagged tests keep a shorter limit, so that a stalled request fails them. */
-    @Override
-    public void beforeEach(ExtensionContext context) {
-        HttpClientConnection.timeoutMillis =
-                context.getTags().isEmpty() ? PATIENCE_MILLIS : HttpClientConnection.STRICT_TIMEOUT_MILLIS;
     }
 
     @Override

@@ -20,7 +20,7 @@ final class WebSocketClient implements AutoCloseable {
 
     WebSocketClient(int port, String host) throws IOException {
         socket = new Socket(InetAddress.getLoopbackAddress(), port);
-        socket.setSoTimeout(HttpClientConnection.timeoutMillis);
+        socket.setSoTimeout(HttpClientConnection.TIMEOUT_MILLIS);
         in = new BufferedInputStream(socket.getInputStream());
         String head = "GET / HTTP/1.1\r\nHost: " + host + "\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
                 + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n\r\n";
