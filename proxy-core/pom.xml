@@ -168,6 +168,31 @@
 
   <profiles>
     <profile>
+      <!--
+        In .ci/full, a wait fails before a timer that tests cannot turn off could hide a bug. Pooled connections expire after
+        25 seconds, UDP flows after 30 seconds, and held requests after a minute.
+      -->
+      <id>short-patience</id>
+      <activation>
+        <property>
+          <name>scrimp.test.full</name>
+          <value>true</value>
+        </property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <systemPropertyVariables>
+                <scrimp.test.patience-seconds>20</scrimp.test.patience-seconds>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- For app/dist/build: what those who embed the proxy need besides its jar. -->
       <id>dist</id>
       <build>

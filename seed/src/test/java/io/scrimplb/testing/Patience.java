@@ -13,11 +13,20 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * hide a bug, set the timer to {@link #NEVER}.
  */
 public final class Patience {
-    /** The limit for one wait or read. While debugging, shorten it with {@code -Dscrimp.test.patience-seconds=N}. */
+    /**
+     * The limit for one wait or read. {@code -Dscrimp.test.patience-seconds=N} changes it, which the POM of
+     * {@code proxy-core} does for {@code .ci/full}.
+     */
     public static final Duration PATIENCE = Duration.ofSeconds(Long.getLong("scrimp.test.patience-seconds", 180));
 
     /** {@link #PATIENCE} for sockets, latches and futures. */
     public static final int PATIENCE_MILLIS = Math.toIntExact(PATIENCE.toMillis());
+
+    /**
+     * The limit for a wait that should take a second or two, such as for a short timeout that the test has configured.
+     * It is below the product's default header timeout of ten seconds, but applies only {@link #onQuietMachine}.
+     */
+    public static final Duration PROMPTLY = Duration.ofMillis(onQuietMachine(8_000));
 
     /** The value for a timer of the product that must not expire during a test. */
     public static final Duration NEVER = Duration.ofHours(1);

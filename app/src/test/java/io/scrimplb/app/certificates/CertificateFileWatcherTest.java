@@ -1,5 +1,6 @@
 package io.scrimplb.app.certificates;
 
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -63,7 +64,7 @@ class CertificateFileWatcherTest {
     }
 
     private void awaitLeaf(X509Certificate leaf) {
-        await().until(() -> leaf(registry.material()).equals(Optional.of(leaf)));
+        await().atMost(PROMPTLY).until(() -> leaf(registry.material()).equals(Optional.of(leaf)));
     }
 
     private String problem() {
@@ -71,7 +72,7 @@ class CertificateFileWatcherTest {
     }
 
     private void awaitProblem(String words) {
-        await().until(() -> problem().contains(words));
+        await().atMost(PROMPTLY).until(() -> problem().contains(words));
     }
 
     @Test
@@ -114,7 +115,7 @@ class CertificateFileWatcherTest {
 
         Files.delete(chain);
         Files.writeString(chain, first.chainPem());
-        await().until(() -> problem().isEmpty());
+        await().atMost(PROMPTLY).until(() -> problem().isEmpty());
         assertThat(told).containsExactly(Optional.of(first.leaf()));
     }
 
@@ -195,8 +196,9 @@ class CertificateFileWatcherTest {
                     CertificateSource.ACME,
                     List.of(CertificateEntry.of(new CertificateSpec(
                             "late.example.com", issued.chain(), issued.pair().getPrivate()))));
-            await().until(() ->
-                    !log.lines("certificate late.example.com: expires at").isEmpty());
+            await().atMost(PROMPTLY)
+                    .until(() -> !log.lines("certificate late.example.com: expires at")
+                            .isEmpty());
         }
     }
 }

@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Uses real files and the real clock. */
+/** Uses real files and the real clock. A change is reported within two seconds. */
 class ApplicationDirectoryWatcherTest {
 
     @TempDir
@@ -57,7 +58,7 @@ class ApplicationDirectoryWatcherTest {
         try (var files = new SavedStates(new StateDirectory(state), Worker::named);
                 var running = ApplicationDirectoryWatcher.start(
                         new ApplicationDirectory(directory), Optional.of(files), readings::add)) {
-            await().until(done);
+            await().atMost(PROMPTLY).until(done);
         }
         return readings.get(0);
     }
@@ -84,11 +85,11 @@ class ApplicationDirectoryWatcherTest {
         watch(directory);
 
         write("a.scrimp.json", "a", 1);
-        await().untilAsserted(() -> assertThat(names()).containsExactly("a"));
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("a"));
         write("a.scrimp.json", "b", 2);
-        await().untilAsserted(() -> assertThat(names()).containsExactly("b"));
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("b"));
         Files.delete(directory.resolve("a.scrimp.json"));
-        await().untilAsserted(() -> assertThat(names()).isEmpty());
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).isEmpty());
         assertThat(told).hasSize(4);
     }
 
@@ -100,7 +101,7 @@ class ApplicationDirectoryWatcherTest {
         write("a.tmp", "b", 2);
         Files.move(directory.resolve("a.tmp"), directory.resolve("a.scrimp.json"), StandardCopyOption.ATOMIC_MOVE);
 
-        await().untilAsserted(() -> assertThat(names()).containsExactly("b"));
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("b"));
     }
 
     @Test
@@ -110,7 +111,8 @@ class ApplicationDirectoryWatcherTest {
 
         Files.writeString(directory.resolve("b.scrimp.json"), "{");
 
-        await().untilAsserted(() -> assertThat(last().problems()).hasSize(1));
+        await().atMost(PROMPTLY)
+                .untilAsserted(() -> assertThat(last().problems()).hasSize(1));
         assertThat(names()).containsExactly("a");
         assertThat(told).hasSize(2);
     }
@@ -124,7 +126,7 @@ class ApplicationDirectoryWatcherTest {
                 directory.resolve("a.scrimp.json"), FileTime.from(Instant.now().minusSeconds(60)));
         write("b.scrimp.json", "b", 2);
 
-        await().untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
         assertThat(told).hasSize(2);
     }
 
@@ -137,11 +139,12 @@ class ApplicationDirectoryWatcherTest {
         for (int i = 0; i < 2; i++) {
             Files.createDirectory(later);
             Files.writeString(later.resolve("a.scrimp.json"), application("a", 1));
-            await().untilAsserted(() -> assertThat(names()).containsExactly("a"));
+            await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("a"));
             Files.delete(later.resolve("a.scrimp.json"));
-            await().untilAsserted(() -> assertThat(names()).isEmpty());
+            await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).isEmpty());
             Files.delete(later);
-            await().untilAsserted(() -> assertThat(last().problems()).hasSize(1));
+            await().atMost(PROMPTLY)
+                    .untilAsserted(() -> assertThat(last().problems()).hasSize(1));
         }
     }
 
@@ -155,9 +158,9 @@ class ApplicationDirectoryWatcherTest {
         });
 
         write("a.scrimp.json", "a", 1);
-        await().untilAsserted(() -> assertThat(names()).containsExactly("a"));
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("a"));
         write("b.scrimp.json", "b", 2);
-        await().untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(names()).containsExactly("a", "b"));
     }
 
     @Test
@@ -172,7 +175,7 @@ class ApplicationDirectoryWatcherTest {
         });
 
         write("a.scrimp.json", "a", 1);
-        await().untilAsserted(() -> assertThat(taken).hasSize(2));
+        await().atMost(PROMPTLY).untilAsserted(() -> assertThat(taken).hasSize(2));
         assertThat(told.get(2)).isEqualTo(told.get(1));
     }
 

@@ -2,9 +2,11 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.testing.Patience;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -49,7 +51,8 @@ class DemoIT {
                 .allMatch(said -> said.endsWith("failed: 0."));
 
         demo.term();
-        assertThat(demo.awaitExit()).isZero();
+        assertThat(demo.awaitExit(Duration.ofMillis(Patience.onQuietMachine(20_000))))
+                .isZero();
         assertThat(demo.stderr()).noneMatch(logged -> logged.contains("cluster is open") || logged.contains(" INFO "));
         assertThat(demo.hasDescendants()).isFalse();
         try (var left = Files.list(temporary)) {

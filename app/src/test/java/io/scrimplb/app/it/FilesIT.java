@@ -116,7 +116,7 @@ class FilesIT {
                 spa.formatted(port, files.root().resolve("docs"), socket).replace("/a.txt", "/"));
         Waiting.routed(port, "site.test", "docs");
         Site.replace(apps.resolve("spa.scrimp.json"), spa.formatted(port, directory, socket));
-        backend.awaitLog("is not within backend-config.allowed-dirs");
+        Waiting.until("the file is refused", () -> admin.status().toString().contains("allowed-dirs"));
         assertThat(ask(port, "GET /outside.txt").body()).isEqualTo("docs");
 
         site.embeddedBackend(site.backendFile(config -> config.put("cluster-secret", secret)

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients and servers that people use, with the product between them. All are Debian packages; see {@code .ci/run}. */
+/** Clients and servers that people use, with the product between them. All are Debian packages; see {@code .ci/install}. */
 @Tag(Part.PROGRAMS)
 class RealProgramsIT {
     private static final int MEGABYTE = 1 << 20;

@@ -36,7 +36,7 @@ import org.junit.jupiter.api.AfterEach;
 
 /** Base class: a cluster on the loopback interface in this process, closed after each test. */
 abstract class ClusterTest {
-    /** Members repeat their queries about once a minute, which can hide a bug, so {@code .ci/full} waits no longer. */
+    /** Members repeat their queries about once a minute, which can hide a bug, so {@code .ci/full} waits at most a minute. */
     static final Duration LIMIT = Duration.ofMillis(Patience.onQuietMachine(60_000));
 
     /** A member and the events that it got. */

@@ -1,6 +1,5 @@
 package io.scrimplb.membership.jgroups;
 
-import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -38,7 +37,7 @@ class ReplayAttackTest extends AttackTest {
                     try (Socket socket =
                             new Socket(port(lb1).getAddress(), port(lb1).getPort())) {
                         socket.getOutputStream().write(record.toByteArray());
-                        socket.setSoTimeout(PATIENCE_MILLIS);
+                        socket.setSoTimeout(20_000);
                         socket.getInputStream().transferTo(new ByteArrayOutputStream());
                     } catch (java.net.SocketException e) {
                         assertThat(e).hasMessageMatching("(?i).*(reset|pipe|aborted).*");

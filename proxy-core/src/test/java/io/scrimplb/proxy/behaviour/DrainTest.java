@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.NEVER;
-import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -98,7 +98,7 @@ class DrainTest {
         RawResponse response = client.response();
         assertThat(response.text()).isEqualTo("done");
         assertThat(response.head().lists("Connection", "close")).isTrue();
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
         assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
@@ -110,7 +110,7 @@ class DrainTest {
 
         CompletableFuture<Boolean> drained = drain(NEVER);
 
-        assertThat(idle.closedWithin(PATIENCE)).isTrue();
+        assertThat(idle.closedWithin(PROMPTLY)).isTrue();
         assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
     }
 
@@ -156,7 +156,7 @@ class DrainTest {
         CompletableFuture<Boolean> drained = drainWithoutHurry();
 
         assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
-        assertThat(quiet.closedWithin(PATIENCE)).isTrue();
+        assertThat(quiet.closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
@@ -214,7 +214,7 @@ class DrainTest {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         slowRequest();
 
-        assertThat(drain(Duration.ofSeconds(1)).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+        assertThat(drain(Duration.ofSeconds(1)).get(PROMPTLY.toMillis(), TimeUnit.MILLISECONDS))
                 .isFalse();
         answer.countDown();
     }
@@ -343,7 +343,7 @@ class DrainTest {
         CompletableFuture<Boolean> drained = drain(NEVER);
 
         assertThat(drained.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)).isTrue();
-        assertThat(clear.closedWithin(PATIENCE)).isTrue();
-        assertThat(secure.closedWithin(PATIENCE)).isTrue();
+        assertThat(clear.closedWithin(PROMPTLY)).isTrue();
+        assertThat(secure.closedWithin(PROMPTLY)).isTrue();
     }
 }

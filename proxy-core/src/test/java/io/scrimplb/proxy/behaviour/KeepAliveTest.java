@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.NEVER;
-import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -91,7 +91,7 @@ class KeepAliveTest {
         for (String expected : List.of("/1=", "/2=hello", "/3=abc", "/none=", "/4=", "/5=")) {
             assertThat(client.response().text()).isEqualTo(expected);
         }
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
@@ -131,7 +131,7 @@ class KeepAliveTest {
             RawResponse response = client.get("a.test", "/", "Connection: close");
             assertThat(response.text()).isEqualTo("a");
             assertThat(response.head().lists("Connection", "close")).isTrue();
-            assertThat(client.closedWithin(PATIENCE)).isTrue();
+            assertThat(client.closedWithin(PROMPTLY)).isTrue();
         }
 
         assertThat(endpoint.connections()).isEqualTo(1);
@@ -198,7 +198,7 @@ class KeepAliveTest {
 
         assertThat(response.status()).isEqualTo(413);
         assertThat(response.text()).isEqualTo("too much");
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
         done.countDown();
     }
 

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
-import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -89,7 +89,7 @@ class LimitTest {
         assertThat(one.get("a.test", "/").status()).isEqualTo(200);
         assertThat(two.get("a.test", "/").status()).isEqualTo(200);
 
-        assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
+        assertThat(proxy.client().closedWithin(PROMPTLY)).isTrue();
         assertThat(two.get("a.test", "/").status()).isEqualTo(200);
 
         one.close();
@@ -109,7 +109,7 @@ class LimitTest {
         assertThat(one.get("a.test", "/").status()).isEqualTo(200);
         assertThat(two.get("a.test", "/").status()).isEqualTo(200);
 
-        assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
+        assertThat(proxy.client().closedWithin(PROMPTLY)).isTrue();
         assertThat(errors(ErrorCause.CLIENT_CONNECTIONS)).isEqualTo(1);
         assertThat(one.get("a.test", "/").status()).isEqualTo(200);
 
@@ -117,7 +117,7 @@ class LimitTest {
         proxy.swap(SpecBuilder.webTo(endpoint.address()).limits(limits).trusted("127.0.0.0/8"));
         assertThat(named("192.0.2.1").get("a.test", "/").status()).isEqualTo(200);
         assertThat(named("192.0.2.1").get("a.test", "/").status()).isEqualTo(200);
-        assertThat(named("192.0.2.1").closedWithin(PATIENCE)).isTrue();
+        assertThat(named("192.0.2.1").closedWithin(PROMPTLY)).isTrue();
         assertThat(named("192.0.2.2").get("a.test", "/").status()).isEqualTo(200);
     }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
-import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -241,7 +241,7 @@ class ListenerTest {
 
         proxy.server().close();
 
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
         assertThatThrownBy(() -> new Socket(address.getAddress(), address.getPort()).close())
                 .isInstanceOf(java.io.IOException.class);
     }
@@ -256,7 +256,7 @@ class ListenerTest {
 
         proxy.swap(webTo("a").revision(2));
 
-        assertThat(idle.closedWithin(PATIENCE)).isTrue();
+        assertThat(idle.closedWithin(PROMPTLY)).isTrue();
         assertThat(other.get("a.test", "/").text()).isEqualTo("a");
     }
 

@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
-import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -256,7 +256,7 @@ class PassthroughTest {
         assertThat(directBytes() - before).isLessThan(8L << 20);
 
         for (RawClient client : clients) {
-            assertThat(client.closedWithin(PATIENCE)).isTrue();
+            assertThat(client.closedWithin(PROMPTLY)).isTrue();
         }
         assertThat(reached("a.test")).isEqualTo("app");
     }

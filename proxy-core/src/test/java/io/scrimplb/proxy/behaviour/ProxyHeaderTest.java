@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -115,7 +116,7 @@ class ProxyHeaderTest {
             RawClient client = proxy.client();
             RawResponse response = client.send(header + REQUEST + "\r\n").response();
             assertThat(response.status()).isEqualTo(400);
-            assertThat(client.closedWithin(PATIENCE)).isTrue();
+            assertThat(client.closedWithin(PROMPTLY)).isTrue();
         }
         assertThat(endpoint.bytesReceived()).isZero();
     }
@@ -192,7 +193,7 @@ class ProxyHeaderTest {
     void aTrustedPeerThatSaysNothingIsClosedAsAnIdleOneIs() throws Exception {
         proxy.start(trusting("127.0.0.0/8").clientIdle(SHORT));
 
-        assertThat(proxy.client().closedWithin(PATIENCE)).isTrue();
+        assertThat(proxy.client().closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
@@ -203,7 +204,7 @@ class ProxyHeaderTest {
                 proxy.server().traffic().listeners().stream().anyMatch(listener -> listener.connections() == 1));
 
         assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
@@ -217,7 +218,7 @@ class ProxyHeaderTest {
         send(V1 + REQUEST + "\r\n");
 
         for (RawClient client : clients) {
-            assertThat(client.closedWithin(PATIENCE)).isTrue();
+            assertThat(client.closedWithin(PROMPTLY)).isTrue();
         }
         assertThat(errors(ErrorCause.HEADER_TIMEOUT)).isEqualTo(1_000);
         send(V1 + REQUEST + "\r\n");

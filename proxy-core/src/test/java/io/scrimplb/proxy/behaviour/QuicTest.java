@@ -54,7 +54,6 @@ import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -541,14 +540,6 @@ final class QuicTest {
         long refused = counters().dropped(DropReason.REFUSED);
         client();
         await().until(() -> counters().dropped(DropReason.REFUSED) > refused);
-    }
-
-    /** A connection whose packets are merely dropped also ends, but only after a minute of silence. */
-    @Test
-    @Tag(Part.TIMING)
-    @Timeout(30)
-    void aBanEndsConnectionsBeforeTheyTimeOut() throws Exception {
-        aBanEndsConnectionsAndRefusesNewOnes();
     }
 
     @Test

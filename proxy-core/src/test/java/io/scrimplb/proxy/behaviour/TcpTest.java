@@ -1,7 +1,7 @@
 package io.scrimplb.proxy.behaviour;
 
-import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -279,14 +279,14 @@ class TcpTest {
         RefusingAddress refusing = proxy.with(RefusingAddress.open());
         proxy.start(SpecBuilder.tcpTo(refusing.address()));
 
-        assertThat(connect().closedWithin(PATIENCE)).isTrue();
+        assertThat(connect().closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
     void withoutEndpointsTheConnectionIsClosed() throws Exception {
         proxy.start(SpecBuilder.tcpTo().queue(SpecBuilder.NO_WAITING));
 
-        assertThat(connect().closedWithin(PATIENCE)).isTrue();
+        assertThat(connect().closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
@@ -322,7 +322,7 @@ class TcpTest {
 
         echo.close();
 
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
@@ -351,7 +351,7 @@ class TcpTest {
         RawClient client = connect().send("x");
         assertThat(client.exactText(1)).isEqualTo("x");
 
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
         await().until(() -> echo.open() == 0);
     }
 }

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -121,6 +122,20 @@ final class TlsTest {
     }
 
     @EveryEngine
+    void aWildcardCoversExactlyOneLabel(TlsEngine engine) throws Exception {
+        proxy.by(engine);
+        // The first certificate is the default, so only a match can select the wildcard.
+        InetSocketAddress address = start(secure(OTHER, EC));
+
+        assertThat(TlsClient.asking("two.apps.example").shown(address))
+                .isEqualTo(EC.chain().get(0));
+        assertThat(TlsClient.asking("deep.two.apps.example").shown(address))
+                .isEqualTo(OTHER.chain().get(0));
+        assertThat(TlsClient.asking("apps.example").shown(address))
+                .isEqualTo(OTHER.chain().get(0));
+    }
+
+    @EveryEngine
     void choosesTheKindOfKeyThatTheClientKnows(TlsEngine engine) throws Exception {
         proxy.by(engine);
         InetSocketAddress address = start(secure(RSA, EC));
@@ -219,8 +234,8 @@ final class TlsTest {
             for (byte one : begin) {
                 trickling.send(new byte[] {one});
             }
-            assertThat(silent.closedWithin(PATIENCE)).isTrue();
-            assertThat(trickling.closedWithin(PATIENCE)).isTrue();
+            assertThat(silent.closedWithin(PROMPTLY)).isTrue();
+            assertThat(trickling.closedWithin(PROMPTLY)).isTrue();
         }
         awaitResult(HandshakeResult.TIMEOUT, 2);
     }
@@ -233,7 +248,7 @@ final class TlsTest {
         try (RawClient client = RawClient.connect(address)) {
             assertThat(client.silentFor(Duration.ofMillis(1200))).isTrue();
             client.send("PROXY TCP4 192.0.2.7 198.51.100.1 56324 8443\r\n");
-            assertThat(client.closedWithin(PATIENCE)).isTrue();
+            assertThat(client.closedWithin(PROMPTLY)).isTrue();
         }
         awaitResult(HandshakeResult.TIMEOUT, 1);
     }
@@ -245,7 +260,7 @@ final class TlsTest {
         await().until(() -> counters().connections() == 1);
 
         assertThat(proxy.server().drain(PATIENCE, true)).isTrue();
-        assertThat(silent.closedWithin(PATIENCE)).isTrue();
+        assertThat(silent.closedWithin(PROMPTLY)).isTrue();
     }
 
     @EveryEngine

@@ -1,6 +1,6 @@
 package io.scrimplb.proxy.behaviour;
 
-import static io.scrimplb.testing.Patience.PATIENCE;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -186,7 +186,7 @@ class WebSocketTest {
 
         endpoint.close();
 
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test
@@ -264,7 +264,7 @@ class WebSocketTest {
         RawClient client = proxy.client().send(HANDSHAKE);
         assertThat(client.responseHead().status()).isEqualTo(101);
 
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
         await().until(() -> endpoint.open() == 0);
     }
 

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.transport;
 import static io.scrimplb.testing.Patience.NEVER;
 import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static io.scrimplb.testing.Patience.PROMPTLY;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -331,7 +332,7 @@ class SplicedRelayTest {
         assertThat(pipes.open()).isEqualTo(1);
 
         assertThat(rig.ending()).isEqualTo(ByteRelay.Ending.IDLE);
-        assertThat(client.closedWithin(PATIENCE)).isTrue();
+        assertThat(client.closedWithin(PROMPTLY)).isTrue();
     }
 
     @Test

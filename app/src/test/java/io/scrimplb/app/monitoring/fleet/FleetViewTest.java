@@ -23,6 +23,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -110,6 +111,7 @@ final class FleetViewTest {
         lossy.lose(message -> message.to().equals("id-lb-c"));
         MonitoredBalancer.join(lossy, "lb-b", "lb-c");
         try (FleetView view = new MonitoredBalancer(lossy, "lb-a", FleetExchange.LIMIT).view) {
+            Instant before = Instant.now().truncatedTo(ChronoUnit.SECONDS);
 
             // On a busy machine, another one may miss the limit too.
             ObjectNode answer = await().until(
@@ -117,8 +119,7 @@ final class FleetViewTest {
                             read -> read.path("answered").toString().equals("[\"lb-a\",\"lb-b\"]"));
 
             assertThat(answer.path("unanswered").toString()).isEqualTo("[\"lb-c\"]");
-            assertThat(Instant.parse(answer.path("at").asText()))
-                    .isBetween(Instant.now().minusSeconds(10), Instant.now());
+            assertThat(Instant.parse(answer.path("at").asText())).isBetween(before, Instant.now());
             assertThat(answer.path("load-balancers")).hasSize(3);
             assertThat(answer.path("load-balancers").findValuesAsText("answered"))
                     .containsExactlyInAnyOrder("true", "true", "false");
