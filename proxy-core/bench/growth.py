@@ -6,6 +6,7 @@ import http.server
 import json
 import os
 import shutil
+import socket
 import statistics
 import subprocess
 import tempfile
@@ -142,7 +143,8 @@ class Fleet:
         return served
 
     def _put(self, document: str, content: dict) -> None:
-        status = _request(_ADMIN, "PUT", f"/api/v1/config/{document}", "localhost", json.dumps(content))
+        admin = self.directory / "lb" / "admin-lb" / "socket"
+        status = _request(admin, "PUT", f"/api/v1/config/{document}", "localhost", json.dumps(content))
         if status != 200:
             raise Failure(f"PUT {document} got the status {status}")
 
@@ -203,10 +205,14 @@ def table(java: str, jars: dict[str, Path], say: Callable[[str], None], rounds: 
     return "\n".join(lines)
 
 
-def _request(port: int, method: str, path: str, host: str, body: str | None = None) -> int:
-    """The status; 0 without an answer."""
-    connection = http.client.HTTPConnection("127.0.0.1", port, timeout=_PATIENCE_SECONDS)
+def _request(to: int | Path, method: str, path: str, host: str, body: str | None = None) -> int:
+    """The status from a local port or a Unix socket; 0 without an answer."""
+    connection = http.client.HTTPConnection(host)
+    family, address = (socket.AF_INET, ("127.0.0.1", to)) if isinstance(to, int) else (socket.AF_UNIX, str(to))
+    connection.sock = socket.socket(family)
     try:
+        connection.sock.settimeout(_PATIENCE_SECONDS)
+        connection.sock.connect(address)
         connection.request(method, path, body, {"Host": host})
         return connection.getresponse().status
     except OSError:

@@ -137,11 +137,12 @@ public final class SessionResources {
 
     private Reply show(Caller caller, boolean onDomain) {
         ObjectNode answer = json.createObjectNode();
-        if (caller.access() == Access.READ || caller.access() == Access.OPERATE) {
-            answer.put("name", caller.name())
-                    .put("role", caller.access().role())
-                    .put("owner", caller.ownsProcess());
-        } else {
+        Access access = caller.isAnyLocalUser() ? Access.READ : caller.access();
+        boolean reads = access == Access.READ || access == Access.OPERATE;
+        if (reads) {
+            answer.put("name", caller.name()).put("role", access.role()).put("owner", caller.ownsProcess());
+        }
+        if (!reads || caller.isAnyLocalUser()) {
             ArrayNode ways = answer.putArray("ways").add("link").add("token");
             if (!hashes().isEmpty()) {
                 ways.add("password");
@@ -252,7 +253,9 @@ public final class SessionResources {
         ObjectNode answer = json.createObjectNode();
         String base = published.orElseGet(() -> adminUrl(admin.orElseThrow(), answer));
         if (!sessions.arePossible()) {
-            answer.put("note", "this link logs nobody in, because the cluster has no secret; set cluster-secret");
+            answer.put(
+                    "note",
+                    "this link logs nobody in, because the cluster has no secret; to make changes in the console, set cluster-secret or admin-token");
             return now(RevisionJson.reply(200, answer.put("url", base + "/")));
         }
         if (published.isEmpty() && config.get().flatMap(ConsoleConfig::domain).isPresent()) {
@@ -265,6 +268,12 @@ public final class SessionResources {
             return RevisionJson.reply(
                     200, answer.put("expires", ticket.expires().toString()));
         });
+    }
+
+    /** Makes a link that logs an operator in at this admin address, once and within ten minutes. Needs a cluster secret. */
+    public CompletableFuture<String> operatorLink(InetSocketAddress admin) {
+        return sessions.ticket(new ConsoleConfig.User(LINK_USER, true, ""))
+                .thenApply(ticket -> adminUrl(admin, json.createObjectNode()) + LANDING + ticket.text());
     }
 
     /** @param answer gets what SSH has to forward, if other machines cannot open the URL */

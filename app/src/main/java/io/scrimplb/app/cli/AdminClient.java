@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.TextNode;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.config.schema.QuotedText;
 import io.scrimplb.app.feature.admin.AdminSocket;
+import io.scrimplb.membership.AddressText;
 import io.scrimplb.seed.io.BoundedHttpClient;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -16,6 +17,7 @@ import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.net.SocketTimeoutException;
 import java.net.StandardProtocolFamily;
+import java.net.URLDecoder;
 import java.net.UnixDomainSocketAddress;
 import java.net.UnknownHostException;
 import java.nio.ByteBuffer;
@@ -25,6 +27,7 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -48,6 +51,8 @@ final class AdminClient {
     private static final String END_OF_HEAD = "\r\n\r\n";
     private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] ([0-9]{3})");
     private static final Pattern LENGTH = Pattern.compile("(?im)^content-length: *([0-9]{1,9}) *$");
+
+    private static final Pattern SOCKET = Pattern.compile("(?im)^" + AdminSocket.HEADER + ": *(\\S+) *$");
 
     /**
      * Applications and backends choose some of the texts in an answer, so all of them are made safe for a terminal.
@@ -217,7 +222,34 @@ final class AdminClient {
                 await(channel, SelectionKey.OP_WRITE, deadline);
                 channel.write(request);
             }
-            return parse(readAll(channel, deadline));
+            byte[] response = readAll(channel, deadline);
+            Reply reply = parse(response);
+            Optional<AdminClient> socket = reply.status() == HttpURLConnection.HTTP_UNAUTHORIZED
+                            && channel.getRemoteAddress() instanceof InetSocketAddress asked
+                    ? socketNamedIn(response, asked)
+                    : Optional.empty();
+            return socket.isPresent() ? socket.get().send(method, target, json, limit) : reply;
+        }
+    }
+
+    /**
+     * A client for the socket that a process has named when it refused a change. Empty unless a trusted user listens at the address, and the
+     * socket belongs to a process with that address. Otherwise the other end of an SSH tunnel could divert the change to a local process.
+     */
+    private Optional<AdminClient> socketNamedIn(byte[] response, InetSocketAddress asked) {
+        String text = new String(response, StandardCharsets.ISO_8859_1);
+        Matcher header = SOCKET.matcher(text).region(0, text.indexOf(END_OF_HEAD));
+        if (!header.find() || !asked.getAddress().isLoopbackAddress()) {
+            return Optional.empty();
+        }
+        TrustedUsers trusted = new TrustedUsers(List.of());
+        try {
+            trusted.checkListener(asked);
+            return AdminSocket.at(Path.of(URLDecoder.decode(header.group(1), StandardCharsets.UTF_8)))
+                    .filter(socket -> socket.hasAddress(address) || socket.hasAddress(AddressText.of(asked)))
+                    .map(socket -> at(socket.path(), trusted));
+        } catch (IOException | IllegalArgumentException unusable) {
+            return Optional.empty();
         }
     }
 

@@ -260,7 +260,7 @@ final class DrainCommand implements Callable<Integer> {
         return "cannot confirm the drain, because requests may still come from outside the cluster: "
                 + String.join(", ", all)
                 + "; try again later, or if a load balancer is gone for good, run at another one:"
-                + " curl -X DELETE http://127.0.0.1:9494/api/v1/load-balancers/NAME";
+                + " sudo curl --unix-socket /var/lib/scrimplb/admin-lb/socket -X DELETE localhost/api/v1/load-balancers/NAME";
     }
 
     private static String unanswered(JsonNode status) {

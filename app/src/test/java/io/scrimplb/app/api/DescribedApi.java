@@ -9,10 +9,10 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
+import io.scrimplb.app.feature.admin.Operator;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -28,16 +28,21 @@ public final class DescribedApi {
     /** So that there is something to read, and nothing is deleted before it is read. */
     private static final List<String> ORDER = List.of("put", "patch", "post", "get", "delete");
 
-    private final HttpClient http =
-            HttpClient.newBuilder().connectTimeout(PATIENCE).build();
     private final URI address;
+    private final String token;
     private final ObjectNode document;
     /** Values of earlier answers that later requests need, such as the id of a revision. */
     private final Map<String, String> seen = new HashMap<>();
 
     /** @param address such as {@code http://127.0.0.1:9494/} */
     public DescribedApi(URI address) throws IOException, InterruptedException {
+        this(address, "");
+    }
+
+    /** @param token the admin-token; empty to make changes through the Unix socket */
+    public DescribedApi(URI address, String token) throws IOException, InterruptedException {
         this.address = address;
+        this.token = token;
         this.document = (ObjectNode) JSON.readTree(
                 send("GET", "/api/v1/openapi.json", null).body().replace("#/components/schemas/", "#/$defs/"));
         closeSchemas(document.path("components"));
@@ -168,15 +173,12 @@ public final class DescribedApi {
 
     private HttpResponse<String> send(String method, String target, String body)
             throws IOException, InterruptedException {
-        return http.send(
-                HttpRequest.newBuilder(address.resolve(target))
-                        .timeout(PATIENCE)
-                        .method(
-                                method,
-                                body == null
-                                        ? HttpRequest.BodyPublishers.noBody()
-                                        : HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        return Operator.send(HttpRequest.newBuilder(address.resolve(target))
+                .timeout(PATIENCE)
+                .header("Authorization", "Bearer " + token)
+                .method(
+                        method,
+                        body == null ? HttpRequest.BodyPublishers.noBody() : HttpRequest.BodyPublishers.ofString(body))
+                .build());
     }
 }

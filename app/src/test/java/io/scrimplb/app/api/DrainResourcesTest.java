@@ -23,11 +23,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.NullSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Who can take applications out of service through the admin address. */
 class DrainResourcesTest {
-    private static final String HOST = "Host: 127.0.0.1:9495";
+    private static final String TOKEN = "sesame";
+    private static final String BEARER = "Authorization: Bearer " + TOKEN;
+    private static final String HOST = "Host: 127.0.0.1:9495\r\n" + BEARER;
 
     private final DrainTracker tracker = new DrainTracker();
     private final ConditionReports reports = new ConditionReports(condition -> tracker.asked(condition.drain()));
@@ -36,7 +39,7 @@ class DrainResourcesTest {
     @BeforeEach
     void start() throws Exception {
         reports.announced(List.of("blog"));
-        server = start(null);
+        server = start(TOKEN);
     }
 
     private AdminServer start(String token) throws StartException {
@@ -62,7 +65,7 @@ class DrainResourcesTest {
                 HOST,
                 HOST + "\r\nOrigin: http://127.0.0.1:9495",
                 HOST + "\r\nSec-Fetch-Site: same-origin\r\nOrigin: http://127.0.0.1:9495",
-                "X-Program: without a host",
+                BEARER,
             })
     void programsAndOwnPagesMayDrain(String headers) throws Exception {
         assertThat(ask("POST", "/api/v1/drain", headers))
@@ -98,7 +101,7 @@ class DrainResourcesTest {
     @Test
     void answersAreAsDescribed() throws Exception {
         DescribedApi api = new DescribedApi(
-                URI.create("http://127.0.0.1:" + server.address().getPort()));
+                URI.create("http://127.0.0.1:" + server.address().getPort()), TOKEN);
         List<String> differences = new ArrayList<>();
         for (DescribedApi.Operation operation : api.operations()) {
             if (operation.path().endsWith("drain")) {
@@ -108,15 +111,15 @@ class DrainResourcesTest {
         assertThat(differences).containsExactly("", "", "");
     }
 
-    @Test
-    void tokenIsNeededIfThereIsOne() throws Exception {
+    @ParameterizedTest
+    @NullSource
+    @ValueSource(strings = TOKEN)
+    void nobodyDrainsWithoutAToken(String configured) throws Exception {
         server.close();
-        server = start("sesame");
+        server = start(configured);
 
-        assertThat(ask("POST", "/api/v1/drain", HOST)).startsWith("HTTP/1.1 401");
+        assertThat(ask("POST", "/api/v1/drain", "Host: 127.0.0.1")).startsWith("HTTP/1.1 401");
         assertThat(reports.draining()).isEmpty();
-        assertThat(ask("POST", "/api/v1/drain", HOST + "\r\nAuthorization: Bearer sesame"))
-                .startsWith("HTTP/1.1 200");
     }
 
     @ParameterizedTest

@@ -14,11 +14,15 @@ import io.scrimplb.app.config.LoadRequest;
 import io.scrimplb.app.config.LoadedConfig;
 import io.scrimplb.app.config.Overrides;
 import io.scrimplb.app.config.schema.HostPort;
+import io.scrimplb.app.feature.admin.Access;
+import io.scrimplb.app.feature.admin.ApiToken;
+import io.scrimplb.app.feature.admin.ApiTokenKey;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.routing.registry.RegistryStatus;
 import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
+import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.RefusingAddress;
@@ -31,6 +35,7 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -73,6 +78,19 @@ class ApplicationCommandsTest {
         while (!running.isEmpty()) {
             running.pop().close();
         }
+    }
+
+    /** Such a token may change the cluster, but does not show that its holder owns the machine. */
+    private AdminClient restartAndAskWithAnOperatorsToken() throws Exception {
+        ClusterSecret secret = ClusterSecret.generate();
+        balancer.close();
+        configure("cluster-secret: " + secret.reveal());
+        startBalancer();
+        String token = ApiTokenKey.of(secret)
+                .sign(new ApiToken(
+                        "alice", Access.OPERATE, Claims.UNLIMITED, Instant.now().plusSeconds(3_600)));
+        return AdminClient.named(
+                new HostPort("127.0.0.1", balancer.adminAddress().orElseThrow().getPort()), Optional.of(token));
     }
 
     private void configure(String more) throws IOException {
@@ -194,9 +212,7 @@ class ApplicationCommandsTest {
         assertThat(scrimp("remove", "blog")).startsWith("1 ").contains("blog.scrimp.yaml:1");
         assertThat(directory.resolve("state/cluster/applications.json")).doesNotExist();
 
-        // Any user of the machine reaches an admin address without a token.
-        InetSocketAddress admin = balancer.adminAddress().orElseThrow();
-        assertThat(AdminClient.named(new HostPort("127.0.0.1", admin.getPort()), Optional.empty())
+        assertThat(restartAndAskWithAnOperatorsToken()
                         .send("POST", LocalApplicationResources.PATH, "{\"application\": \"other=22\"}", PATIENCE)
                         .status())
                 .isEqualTo(403);
@@ -256,10 +272,9 @@ class ApplicationCommandsTest {
 
     @Test
     void aDeployPublishesNoMoreThanAddDoes() throws Exception {
-        int admin = balancer.adminAddress().orElseThrow().getPort();
-        AdminClient anyUser = AdminClient.named(new HostPort("127.0.0.1", admin), Optional.empty());
+        AdminClient operator = restartAndAskWithAnOperatorsToken();
         for (String target : List.of("" + wiki, "10.0.0.7:80", "/etc", "unix:/run/docker.sock")) {
-            assertThat(anyUser.send("POST", "/api/v1/deploys/site", "{\"to\": \"" + target + "\"}", PATIENCE)
+            assertThat(operator.send("POST", "/api/v1/deploys/site", "{\"to\": \"" + target + "\"}", PATIENCE)
                             .status())
                     .as(target)
                     .isEqualTo(403);

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 
 /** {@code scrimp drain} with the admin address of a backend, whose load balancer is played by the test. */
 class DrainCommandTest {
+    private static final String TOKEN = "a-token-that-nobody-guesses";
     private static final Member BACKEND = member("backend", Role.BACKEND);
     private static final Member LB = member("lb1", Role.LOAD_BALANCER);
 
@@ -40,7 +41,7 @@ class DrainCommandTest {
         tracker.asked(condition.drain());
         asked = condition.drain();
     });
-    private final Map<String, String> environment = new HashMap<>();
+    private final Map<String, String> environment = new HashMap<>(Map.of("SCRIMP_ADMIN_TOKEN", TOKEN));
     private final StringWriter out = new StringWriter();
     private final StringWriter err = new StringWriter();
     private volatile Optional<DrainRequest> asked = Optional.empty();
@@ -164,7 +165,7 @@ class DrainCommandTest {
 
     private static AdminServer serve(Optional<DrainControl> drain) throws Exception {
         return AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null),
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN),
                 new AdminSources(
                         List::of,
                         page -> {},

@@ -33,6 +33,8 @@ import org.junit.jupiter.api.Test;
 
 /** {@code scrimp drain --backend} with the admin address of a load balancer that repeats recorded answers. */
 class OperatorDrainTest {
+    private static final String TOKEN = "a-token-that-nobody-guesses";
+
     private static final String ENDPOINTS = "{\"unanswered\":[%s],\"applications\":[{\"name\":\"blog\",\"endpoints\":["
             + "{\"member\":\"web-1-a1\",\"address\":\"10.0.0.7:8081\",%s},"
             + "{\"member\":\"web-2-b2\",\"address\":\"10.0.0.8:8081\",\"state\":\"fit\",\"in-flight\":9}]}]}";
@@ -54,7 +56,7 @@ class OperatorDrainTest {
     @BeforeEach
     void start() throws Exception {
         server = AdminServer.start(
-                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), null),
+                new AdminSettings(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), TOKEN),
                 new AdminSources(
                         List::of,
                         page -> {},
@@ -232,7 +234,7 @@ class OperatorDrainTest {
         line.addAll(Arrays.asList(flags));
         return new ScrimpProgram(
                         new DefaultRoleRunner(new PrintWriter(out)),
-                        Map.of(),
+                        Map.of("SCRIMP_ADMIN_TOKEN", TOKEN),
                         List.of(),
                         new PrintWriter(out, true),
                         new PrintWriter(err, true),

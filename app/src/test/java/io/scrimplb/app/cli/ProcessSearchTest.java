@@ -149,6 +149,25 @@ class ProcessSearchTest {
         assertThat(who(AdminClient.named(address, Optional.of(token))).body()).isEqualTo("lb");
     }
 
+    @Test
+    void aCommandThatLooksInAnotherStateDirectoryStillMakesItsChangeAtTheSocket() throws Exception {
+        int port = start("lb", Role.LOAD_BALANCER, file("lb", "{\"admin-address\": \"127.0.0.1:0\"}"))
+                .address()
+                .orElseThrow()
+                .getPort();
+        LoadedConfig named = load(Optional.empty(), Optional.of("localhost:" + port));
+        AdminClient client = new ProcessSearch(
+                        named, List.of(Role.LOAD_BALANCER), role -> List.of(state.resolve("other")))
+                .one()
+                .orElseThrow();
+
+        assertThat(who(client).body()).isEqualTo("lb");
+
+        // As if the refusal had come through an SSH tunnel, and named the socket of an unrelated local process.
+        Files.writeString(state.resolve("admin-lb/address"), "127.0.0.1:1");
+        assertThat(who(client).status()).isEqualTo(401);
+    }
+
     /** Runs Python as the user nobody, and keeps its sockets open. */
     private void stranger(String statements) throws IOException {
         Prerequisite.program("python3");

@@ -4,10 +4,10 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.membership.Role;
 import io.scrimplb.testing.Part;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -41,8 +41,6 @@ class AnnouncementMemoryIT {
     @RegisterExtension
     final Rig rig = new Rig();
 
-    private final HttpClient client =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
     private Site site;
     private Site.Balancer balancer;
     private TestEndpoint origin;
@@ -68,13 +66,11 @@ class AnnouncementMemoryIT {
     }
 
     private HttpResponse<String> put(String path, String body) throws Exception {
-        return client.send(
-                HttpRequest.newBuilder(URI.create(
-                                "http://127.0.0.1:" + balancer.admin().port() + "/api/v1/" + path))
-                        .timeout(PATIENCE)
-                        .PUT(HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        return Operator.send(HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + balancer.admin().port() + "/api/v1/" + path))
+                .timeout(PATIENCE)
+                .PUT(HttpRequest.BodyPublishers.ofString(body))
+                .build());
     }
 
     /** Runs numbered steps in parallel, and repeats them until the time is over. */

@@ -3,9 +3,9 @@ package io.scrimplb.app.it;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.feature.admin.Operator;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
@@ -18,8 +18,6 @@ import org.jspecify.annotations.Nullable;
 /** A load balancer on loopback that has a database in its configuration, and keeps its files over restarts. */
 final class DatabaseBalancer {
     private static final ObjectMapper JSON = new ObjectMapper();
-    private static final HttpClient HTTP =
-            HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
     private final Rig rig;
     private final Path directory;
@@ -112,12 +110,11 @@ final class DatabaseBalancer {
 
     /** Changes a document as the console does. */
     HttpResponse<String> send(String method, String document, String body) throws IOException, InterruptedException {
-        return HTTP.send(
+        return Operator.send(
                 HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + admin + "/api/v1/config/" + document))
                         .header("Content-Type", "application/json")
                         .method(method, HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+                        .build());
     }
 
     /** What it says about its store and the cluster, without the documents. */

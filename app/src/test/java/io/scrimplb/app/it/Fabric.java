@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
+import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -264,6 +265,12 @@ final class Fabric implements AutoCloseable {
         List<String> all = new ArrayList<>(on(host));
         all.addAll(Arrays.asList(command));
         return run(all);
+    }
+
+    /** The Unix socket of the load balancer on a host, which its admin address names when it refuses a change. */
+    String adminSocket(String host) throws IOException, InterruptedException {
+        String refusal = output(host, "curl", "-si", "--noproxy", "*", "-d", "", "127.0.0.1:9494/api/v1/reload");
+        return URLDecoder.decode(refusal.replaceFirst("(?is).*scrimp-socket: (\\S+).*", "$1"), StandardCharsets.UTF_8);
     }
 
     private String name(String host) {

@@ -149,6 +149,8 @@ class NatTunnelIT {
                 "lb1",
                 "curl",
                 "-sf",
+                "--unix-socket",
+                fabric.adminSocket("lb1"),
                 "-X",
                 "PATCH",
                 "-d",

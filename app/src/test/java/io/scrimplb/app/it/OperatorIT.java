@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.feature.admin.Operator;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -25,17 +25,14 @@ class OperatorIT {
     @TempDir
     Path directory;
 
-    private final HttpClient client = HttpClient.newHttpClient();
     private int listen;
     private URI api;
 
     private HttpResponse<String> send(String method, String path, String body) throws Exception {
-        return client.send(
-                HttpRequest.newBuilder(api.resolve(path))
-                        .timeout(PATIENCE)
-                        .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        return Operator.send(HttpRequest.newBuilder(api.resolve(path))
+                .timeout(PATIENCE)
+                .method(method, HttpRequest.BodyPublishers.ofString(body.replace('\'', '"')))
+                .build());
     }
 
     /** Who answers eight requests. */

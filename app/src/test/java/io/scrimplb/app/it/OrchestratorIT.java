@@ -2,13 +2,12 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.testing.LocalHttp;
 import io.scrimplb.testing.Part;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -70,10 +69,7 @@ class OrchestratorIT {
                         URI.create("http://127.0.0.1:" + admin + "/api/v1/orchestrator/forget"))
                 .POST(HttpRequest.BodyPublishers.noBody())
                 .build();
-        assertThat(HttpClient.newHttpClient()
-                        .send(forget, BodyHandlers.discarding())
-                        .statusCode())
-                .isEqualTo(202);
+        assertThat(Operator.send(forget).statusCode()).isEqualTo(202);
         orchestrator.awaitLog("there are 0, and min is 1");
         orchestrator.awaitLog("load is 90, above 70");
         orchestrator.awaitLog("but max is reached");

@@ -67,7 +67,7 @@ class OrchestratorPartitionIT {
     }
 
     private void forget() throws Exception {
-        curl("lb1", "orchestrator/forget", "-XPOST");
+        curl("lb1", "orchestrator/forget", "-XPOST", "--unix-socket", fabric.adminSocket("lb1"));
         Waiting.until(
                 "the primary acts", () -> status("lb1").path("fencing-term").asLong() > 0);
     }

@@ -2,6 +2,7 @@ package io.scrimplb.app.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -9,7 +10,6 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -93,12 +93,10 @@ class OwnersIT {
     }
 
     private static String send(int admin, String method, String path, String body) throws Exception {
-        HttpResponse<String> response = HttpClient.newHttpClient()
-                .send(
-                        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + admin + path))
-                                .method(method, HttpRequest.BodyPublishers.ofString(body))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> response =
+                Operator.send(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + admin + path))
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .build());
         assertThat(response.statusCode()).as(response.body()).isBetween(200, 202);
         return response.body();
     }

@@ -3,6 +3,7 @@ package io.scrimplb.app.it;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.app.feature.peers.PauseDetector;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
@@ -13,7 +14,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -89,13 +89,10 @@ class PauseIT {
                 """.formatted(to.port(), port);
         URI uri = URI.create("http://127.0.0.1:"
                 + at.adminAddress().orElseThrow().getPort() + "/api/v1/config/static-backends/shop");
-        HttpResponse<String> answer = HttpClient.newHttpClient()
-                .send(
-                        HttpRequest.newBuilder(uri)
-                                .header("Content-Type", "application/json")
-                                .PUT(HttpRequest.BodyPublishers.ofString(document))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> answer = Operator.send(HttpRequest.newBuilder(uri)
+                .header("Content-Type", "application/json")
+                .PUT(HttpRequest.BodyPublishers.ofString(document))
+                .build());
         assertThat(answer.body()).contains("saved on");
     }
 

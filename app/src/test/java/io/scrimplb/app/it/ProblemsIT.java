@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.sun.net.httpserver.HttpServer;
 import io.scrimplb.app.certificates.TestCertificateAuthority;
 import io.scrimplb.app.containers.ScriptedEngine;
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
@@ -26,7 +27,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -615,10 +615,7 @@ class ProblemsIT {
                 .header("Content-Type", "application/json")
                 .method(method, HttpRequest.BodyPublishers.ofString(body))
                 .build();
-        HttpResponse<String> reply = HttpClient.newBuilder()
-                .version(HttpClient.Version.HTTP_1_1)
-                .build()
-                .send(request, HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> reply = Operator.send(request);
         // On a busy machine the others may acknowledge too late. What follows waits for the effect.
         assertThat(reply.statusCode()).as(reply.body()).isIn(200, 202, 204, 504);
         return reply.body();

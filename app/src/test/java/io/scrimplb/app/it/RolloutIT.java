@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.MemberStatus;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
@@ -21,9 +22,7 @@ import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -53,8 +52,6 @@ class RolloutIT {
 
     @TempDir
     Path directory;
-
-    private final HttpClient client = HttpClient.newHttpClient();
 
     /** Two machines run both applications, and are updated one after the other. */
     @Test
@@ -300,11 +297,9 @@ class RolloutIT {
     }
 
     private String send(String method, int admin, String path, String body) throws Exception {
-        return client.send(
-                        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + admin + "/api/v1/" + path))
-                                .method(method, HttpRequest.BodyPublishers.ofString(body))
-                                .build(),
-                        HttpResponse.BodyHandlers.ofString())
+        return Operator.send(HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + admin + "/api/v1/" + path))
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .build())
                 .body();
     }
 

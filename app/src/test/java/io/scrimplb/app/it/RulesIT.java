@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
@@ -11,9 +12,7 @@ import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
 import java.io.IOException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -98,9 +97,6 @@ class RulesIT {
                         "http://127.0.0.1:" + balancer.admin().port() + "/api/v1/announcements/api?lease=1h"))
                 .PUT(HttpRequest.BodyPublishers.ofString(application.toString()))
                 .build();
-        HttpClient client = HttpClient.newHttpClient();
-        Waiting.until(
-                "the lease is taken",
-                () -> client.send(request, HttpResponse.BodyHandlers.ofString()).statusCode() < 300);
+        Waiting.until("the lease is taken", () -> Operator.send(request).statusCode() < 300);
     }
 }

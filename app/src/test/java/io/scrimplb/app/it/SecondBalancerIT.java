@@ -78,6 +78,8 @@ class SecondBalancerIT {
                         "two",
                         "-w",
                         "%{http_code}",
+                        "--unix-socket",
+                        fabric.adminSocket("two"),
                         "-X",
                         "PUT",
                         "-d",

@@ -126,6 +126,9 @@ class SharedConfigurationIT {
     /** @return the body, a line end and the status */
     private String curl(String host, String method, String path, String body, String... headers) throws Exception {
         List<String> command = new ArrayList<>(List.of("curl", "-s", "-m", "20", "-w", "%{http_code}", "-X", method));
+        if (!method.equals("GET")) {
+            command.addAll(List.of("--unix-socket", fabric.adminSocket(host)));
+        }
         for (String header : headers) {
             command.addAll(List.of("-H", header));
         }

@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.scrimplb.app.feature.admin.Operator;
 import io.scrimplb.app.routing.registry.ListenerTlsPolicy;
 import io.scrimplb.app.routing.registry.TestCluster;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
@@ -36,7 +37,6 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketException;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
@@ -77,7 +77,6 @@ class TreeIT {
     @TempDir
     Path directory;
 
-    private final HttpClient http = HttpClient.newHttpClient();
     private final String leafSecret = ClusterSecret.generate().reveal();
     private int started;
 
@@ -535,13 +534,11 @@ class TreeIT {
     }
 
     private void admin(Level at, String method, String path, String body) throws Exception {
-        HttpResponse<String> response = http.send(
-                HttpRequest.newBuilder(
-                                URI.create("http://127.0.0.1:" + at.admin().port() + "/api/v1/" + path))
-                        .header("Content-Type", "application/json")
-                        .method(method, HttpRequest.BodyPublishers.ofString(body))
-                        .build(),
-                HttpResponse.BodyHandlers.ofString());
+        HttpResponse<String> response = Operator.send(HttpRequest.newBuilder(
+                        URI.create("http://127.0.0.1:" + at.admin().port() + "/api/v1/" + path))
+                .header("Content-Type", "application/json")
+                .method(method, HttpRequest.BodyPublishers.ofString(body))
+                .build());
         assertThat(response.statusCode()).as(response.body()).isLessThan(300);
     }
 

@@ -29,6 +29,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -114,10 +115,6 @@ public final class Demo implements RunningRole {
             throw new StartException(
                     StartException.Kind.PORT, "port " + port + " was taken by another program just now; try again");
         }
-        adminUrl = loadBalancer
-                .adminAddress()
-                .map(address -> "http://" + address.getAddress().getHostAddress() + ":" + address.getPort() + "/")
-                .orElse("");
         for (String name : BACKENDS) {
             DemoApplication application = DemoApplication.start(name, this::narrate);
             parts.add(application);
@@ -132,6 +129,7 @@ public final class Demo implements RunningRole {
             parts.add(Backend.start(load(json, backend, name, Role.BACKEND)));
         }
         awaitRouted(loadBalancer);
+        adminUrl = loadBalancer.consoleLink().map(CompletableFuture::join).orElse("");
     }
 
     /** Waits for both backends, so that the first request of the user finds them. */

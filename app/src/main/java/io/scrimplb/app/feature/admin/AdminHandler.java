@@ -9,13 +9,16 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Decides about a request when its head has arrived: who sends it, what it asks for, and whether that is allowed. */
@@ -37,15 +40,21 @@ final class AdminHandler {
     private final Authentication authentication;
     private final @Nullable HostGuard hostGuard;
     private final ResourceTable table;
+    private final Supplier<Optional<Path>> socket;
     private final boolean published;
 
-    /** @param hostGuard null to allow any host name */
-    AdminHandler(Authentication authentication, @Nullable HostGuard hostGuard, ResourceTable table) {
-        this(authentication, hostGuard, table, false);
-    }
-
-    /** @param published whether it serves the domain of the console, where every request comes through the proxy, from anywhere */
-    AdminHandler(Authentication authentication, @Nullable HostGuard hostGuard, ResourceTable table, boolean published) {
+    /**
+     * @param hostGuard null to allow any host name
+     * @param socket the Unix socket of this process, while it has one
+     * @param published whether it serves the domain of the console, where every request comes through the proxy, from anywhere
+     */
+    AdminHandler(
+            Authentication authentication,
+            @Nullable HostGuard hostGuard,
+            ResourceTable table,
+            Supplier<Optional<Path>> socket,
+            boolean published) {
+        this.socket = socket;
         this.published = published;
         this.authentication = authentication;
         this.hostGuard = hostGuard;
@@ -100,6 +109,9 @@ final class AdminHandler {
                         : stranger(client);
         // Only now, so that strangers do not learn what there is.
         ResourceTable.Page page = match.orElseThrow(() -> table.notFound(path)).page();
+        if (!reads && caller.isAnyLocalUser()) {
+            throw changeWithoutToken();
+        }
         if (!everybody && !caller.access().allows(page.access(), reads)) {
             throw new RequestRefusedException(
                     403,
@@ -126,9 +138,24 @@ final class AdminHandler {
                                 headers)));
     }
 
+    /** Names the socket, so that a command which has looked in another state directory can repeat its request there. */
+    private RequestRefusedException changeWithoutToken() {
+        Optional<Path> path = socket.get();
+        Reply refusal = Reply.text(
+                        401,
+                        "a change needs a token or the Unix socket; "
+                                + path.map(own -> "connect to " + own + " as the user of the process or as root, or ")
+                                        .orElse("")
+                                + "send a token of 'scrimp token create' or the admin-token (Authorization: Bearer …)")
+                .with("WWW-Authenticate", Authentication.CHALLENGE);
+        return new RequestRefusedException(path.map(own ->
+                        refusal.with(AdminSocket.HEADER, URLEncoder.encode(own.toString(), StandardCharsets.UTF_8)))
+                .orElse(refusal));
+    }
+
     private Caller identify(HttpRequest request, InetAddress client, boolean forwarded) throws RequestRefusedException {
         Caller caller = authentication.identify(request.headers().getAll(HttpHeaderNames.AUTHORIZATION), client);
-        if (forwarded && (caller.equals(Caller.LOCAL) || caller.equals(Caller.SOCKET))) {
+        if (forwarded && (caller.isAnyLocalUser() || caller.isAtSocket())) {
             throw new RequestRefusedException(
                     403, "a proxy has forwarded this request, so it needs a token; set admin-token and send it");
         }

@@ -17,6 +17,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
@@ -47,7 +48,7 @@ public final class AdminResponder implements Responder, AutoCloseable {
         var authentication = new Authentication(
                 null, Caller.ANYBODY, tokens, new FailedLoginLimiter(pages, System::nanoTime), InstantSource.system());
         var table = new ResourceTable(new BuiltInPages(sources, pages, resourceWorkers).all());
-        this.handler = new AdminHandler(authentication, null, table, true);
+        this.handler = new AdminHandler(authentication, null, table, Optional::empty, true);
     }
 
     @Override

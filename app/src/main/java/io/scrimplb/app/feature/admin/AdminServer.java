@@ -29,6 +29,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -62,6 +63,7 @@ public final class AdminServer implements AutoCloseable {
     private final ResourceTable table;
     private final List<Channel> channels = new CopyOnWriteArrayList<>();
     private volatile @Nullable InetSocketAddress address;
+    private volatile Optional<Path> unixSocket = Optional.empty();
     private volatile AdminPorts.@Nullable Mark mark;
 
     /** Listens nowhere yet. */
@@ -141,6 +143,7 @@ public final class AdminServer implements AutoCloseable {
                 throw new IOException(bound.cause().getMessage(), bound.cause());
             }
         });
+        unixSocket = Optional.of(socket);
     }
 
     /** Each address has its own limits, so that clients of one cannot push out those of the other. */
@@ -154,7 +157,8 @@ public final class AdminServer implements AutoCloseable {
                 // Pooled memory would never be returned, and there are only a few requests a minute.
                 .childOption(ChannelOption.ALLOCATOR, UnpooledByteBufAllocator.DEFAULT)
                 .childOption(ChannelOption.RECVBUF_ALLOCATOR, new FixedRecvByteBufAllocator(READ_BYTES))
-                .childHandler(new AdminPipeline(new AdminHandler(authentication, guard, table)));
+                .childHandler(
+                        new AdminPipeline(new AdminHandler(authentication, guard, table, () -> unixSocket, false)));
     }
 
     private ChannelFuture bind(ServerBootstrap bootstrap, SocketAddress at) {

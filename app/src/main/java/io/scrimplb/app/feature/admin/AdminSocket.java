@@ -23,6 +23,9 @@ import java.util.stream.IntStream;
  */
 public final class AdminSocket implements AutoCloseable {
 
+    /** The response header in which an admin address that refuses a change names its socket, URL-encoded. */
+    public static final String HEADER = "Scrimp-Socket";
+
     /** Processes of one role that may share a state directory. */
     private static final int MAX_PROCESSES = 101;
 
@@ -78,6 +81,13 @@ public final class AdminSocket implements AutoCloseable {
                 .mapToObj(number -> new AdminSocket(directory(state, role, number)))
                 .filter(socket -> Files.exists(socket.path()))
                 .toList();
+    }
+
+    /** The directory of the socket with this path; empty if no process gives its socket such a path. */
+    public static Optional<AdminSocket> at(Path socket) {
+        return Optional.ofNullable(socket.getParent())
+                .filter(directory -> socket.isAbsolute() && socket.endsWith(SOCKET))
+                .map(directory -> new AdminSocket(new StateDirectory(directory)));
     }
 
     private static StateDirectory directory(Path state, Role role, int number) {

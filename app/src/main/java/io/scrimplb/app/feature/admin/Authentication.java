@@ -20,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * is its only protection. Not thread-safe.
  */
 final class Authentication {
+    /** The value of {@code WWW-Authenticate} in a response with status 401. */
+    static final String CHALLENGE = "Bearer realm=\"scrimp admin\"";
+
     private static final String BEARER = "Bearer ";
 
     private final byte @Nullable [] adminToken;
@@ -30,7 +33,7 @@ final class Authentication {
     private final InstantSource clock;
 
     /**
-     * @param adminToken allows everything; null if nobody needs a token
+     * @param adminToken allows everything; null if reading needs no token
      * @param tokens for persons and programs
      */
     Authentication(@Nullable String adminToken, ApiTokens tokens, FailedLoginLimiter wrong, InstantSource clock) {
@@ -125,8 +128,7 @@ final class Authentication {
     }
 
     private static RequestRefusedException unauthorized(String why) {
-        return new RequestRefusedException(
-                Reply.text(401, why).with("WWW-Authenticate", "Bearer realm=\"scrimp admin\""));
+        return new RequestRefusedException(Reply.text(401, why).with("WWW-Authenticate", CHALLENGE));
     }
 
     private static RequestRefusedException tooMany() {

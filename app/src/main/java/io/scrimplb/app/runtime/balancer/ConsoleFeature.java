@@ -14,6 +14,7 @@ import io.scrimplb.app.store.credentials.AccessControl;
 import io.scrimplb.proxy.spec.ProxySpec;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -62,6 +63,10 @@ final class ConsoleFeature implements Feature {
                 : List.of());
         // The registry does not know which login the console uses.
         context.onReload(() -> url.ifPresent(served -> bindAgain.run()));
+    }
+
+    Optional<CompletableFuture<String>> operatorLink() {
+        return admin.address().map(sessions::operatorLink);
     }
 
     /** Makes the route of the console answer, if the spec has it. */

@@ -95,6 +95,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -127,6 +128,7 @@ public final class LoadBalancer implements RunningRole {
     private final HostedApplications hosted;
     private final Readiness readiness;
     private final AdminAddress admin;
+    private final ConsoleFeature console;
     private final LoadBalancerStatus status;
     private final DnsFeature dns;
     private final Features features;
@@ -204,7 +206,7 @@ public final class LoadBalancer implements RunningRole {
         var gate = new ClientGate(proxy::accept, proxy::expireRoutesAt, Worker.named("gate"), System::nanoTime);
         var auth = new AuthFeature(
                 () -> new AuthContext(Worker::named, identity::accepted, metrics, bans::failedLogin, this::applyAgain));
-        var console = new ConsoleFeature(this::settings, access, auth, admin, this::adminSources, this::applyAgain);
+        this.console = new ConsoleFeature(this::settings, access, auth, admin, this::adminSources, this::applyAgain);
         var updater = new ProxyUpdater(
                 proxy,
                 acme,
@@ -530,6 +532,11 @@ public final class LoadBalancer implements RunningRole {
     /** Bound addresses of the listeners, by name. */
     public Map<String, InetSocketAddress> listeners() {
         return proxy.boundListeners();
+    }
+
+    /** Makes a link that logs an operator in to the console, once. Empty if the admin address is off. Needs a cluster secret. */
+    public Optional<CompletableFuture<String>> consoleLink() {
+        return console.operatorLink();
     }
 
     /** The bound admin address; empty if it is off. */

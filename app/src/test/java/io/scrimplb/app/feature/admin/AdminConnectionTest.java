@@ -14,6 +14,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -25,12 +26,18 @@ class AdminConnectionTest {
     private final List<ResponseStream> streams = new ArrayList<>();
     private final AdminPipeline pipeline = new AdminPipeline(new AdminHandler(
             new Authentication(
-                    null, List::of, new FailedLoginLimiter(Runnable::run, System::nanoTime), InstantSource.system()),
+                    null,
+                    Caller.SOCKET,
+                    List::of,
+                    new FailedLoginLimiter(Runnable::run, System::nanoTime),
+                    InstantSource.system()),
             null,
             new ResourceTable(List.of(
                     new ResourceTable.Page("GET", "/healthz", Access.READ, request -> Reply.text(200, "ok")),
                     new ResourceTable.Page("PUT", "/thing", Access.READ, request -> Reply.text(201, request.text())),
-                    new ResourceTable.Page("GET", "/events", Access.READ, request -> Reply.events(streams::add))))));
+                    new ResourceTable.Page("GET", "/events", Access.READ, request -> Reply.events(streams::add)))),
+            Optional::empty,
+            false));
     private final EmbeddedChannel connection = new Connection("192.0.2.1");
 
     private final class Connection extends EmbeddedChannel {

@@ -48,6 +48,9 @@ class AdminServerTest {
                             201,
                             request.caller().name() + " " + request.ifMatch().orElse("-") + " " + request.text())));
 
+    private static final String TOKEN = "s3cret-0123456789";
+    private static final String BEARER = "Authorization: Bearer " + TOKEN;
+
     private final List<String> notReady = new CopyOnWriteArrayList<>();
     private AdminServer server;
 
@@ -367,20 +370,32 @@ class AdminServerTest {
     }
 
     @Test
-    void resourcesGetTheBodyAndWhoSentIt() throws Exception {
+    void aLocalUserWithoutATokenReadsButChangesNothing() throws Exception {
         start(null);
-        Answer answer = put("/api/v1/things/a", "{\"é\": 1}", "If-Match: \"r1\"");
+        assertThat(get("/api/v1/things/a").status()).isEqualTo(200);
+        for (String path : List.of("/api/v1/things/a", "/api/v1/offers")) {
+            for (Answer answer : List.of(put(path, "{}"), put(path, "{}", "Authorization: Bearer invented"))) {
+                assertThat(answer.status()).as(path).isEqualTo(401);
+                assertThat(answer.body()).startsWith("a change needs a token or the Unix socket");
+            }
+        }
+    }
+
+    @Test
+    void resourcesGetTheBodyAndWhoSentIt() throws Exception {
+        start(TOKEN);
+        Answer answer = put("/api/v1/things/a", "{\"é\": 1}", "If-Match: \"r1\"", BEARER);
         assertThat(answer.status()).isEqualTo(201);
-        assertThat(answer.body()).isEqualTo("local \"r1\" {\"é\": 1}\n");
+        assertThat(answer.body()).isEqualTo("admin \"r1\" {\"é\": 1}\n");
     }
 
     @Test
     void aBodyThatIsTooLongIsRefused() throws Exception {
-        start(null);
-        assertThat(put("/api/v1/things/a", "x".repeat(AdminConnection.MAX_BODY_BYTES))
+        start(TOKEN);
+        assertThat(put("/api/v1/things/a", "x".repeat(AdminConnection.MAX_BODY_BYTES), BEARER)
                         .status())
                 .isEqualTo(201);
-        assertThat(put("/api/v1/things/a", "x".repeat(AdminConnection.MAX_BODY_BYTES + 1))
+        assertThat(put("/api/v1/things/a", "x".repeat(AdminConnection.MAX_BODY_BYTES + 1), BEARER)
                         .status())
                 .isEqualTo(413);
     }
@@ -423,9 +438,10 @@ class AdminServerTest {
 
     @Test
     void bodiesWithoutALengthAreLimitedToo() throws Exception {
-        start(null);
+        start(TOKEN);
         String chunk = "8000\r\n" + "x".repeat(0x8000) + "\r\n";
-        assertThat(exchange("PUT /api/v1/things/a HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n" + chunk.repeat(9)))
+        assertThat(exchange("PUT /api/v1/things/a HTTP/1.1\r\n" + BEARER + "\r\nTransfer-Encoding: chunked\r\n\r\n"
+                        + chunk.repeat(9)))
                 .startsWith("HTTP/1.1 413")
                 .containsOnlyOnce("HTTP/1.1");
     }
@@ -493,8 +509,8 @@ class AdminServerTest {
         "Origin: https://127.0.0.1, 201",
     })
     void onlyPagesOfTheAdminAddressCanChangeSomething(String header, int status) throws Exception {
-        start(null);
-        assertThat(put("/api/v1/things/a", "{}", header).status()).isEqualTo(status);
+        start(TOKEN);
+        assertThat(put("/api/v1/things/a", "{}", header, BEARER).status()).isEqualTo(status);
     }
 
     private Answer put(String path, String body, String... headers) throws IOException {

@@ -5,7 +5,7 @@ paths:
       summary: Who the caller is, or how it can log in
       responses:
         "200":
-          description: name, role and owner if the caller may read; else ways
+          description: name, role and owner if the caller may read; ways unless it has logged in
           content:
             application/json:
               schema:
