@@ -40,8 +40,8 @@ record BanCommands(CommandContext context) {
                 "Example:  scrimp ban 203.0.113.7 --for 1h",
                 "          scrimp ban --file blocklist.txt --for 1d",
                 "",
-                "The ban holds on all load balancers, and ends open connections. It replaces",
-                "an earlier ban of the same address. Members and commands are not affected.");
+                "The ban holds on all load balancers, and ends open connections. It never",
+                "shortens an earlier ban. Members and commands are not affected.");
         OptionSpec length = CommandSpecs.text(
                 spec,
                 "--for",

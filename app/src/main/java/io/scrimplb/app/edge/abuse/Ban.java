@@ -2,6 +2,7 @@ package io.scrimplb.app.edge.abuse;
 
 import java.nio.ByteBuffer;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -9,21 +10,25 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**
- * The latest decision about a network: a last-writer-wins register. An unban is a ban that has ended. Times are those of the {@link
- * io.scrimplb.app.feature.peers.HybridClock}.
+ * What has been decided about a network: the longest of the bans that were made after its last unban. An unban is a ban that has ended.
+ * Times are those of the {@link io.scrimplb.app.feature.peers.HybridClock}.
  *
  * @param automatic whether failed logins have caused it. A network can have a ban of each kind
- * @param stampMillis when it was decided
+ * @param stampMillis when the latest ban or unban was decided
  * @param untilSeconds when it ends; 0 for an unban
  * @param keepSeconds how long it is remembered. That is at least as long as any ban that it has replaced, so that an old copy of that one
  *     does not come back
+ * @param liftedMillis when the latest unban was decided; 0 if none is known
  */
-public record Ban(Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds) {
+public record Ban(Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds, long liftedMillis) {
     /** The end of a ban that lasts until it is lifted. The largest time that fits into 32 bits. */
     static final long FOR_EVER = 0xffff_ffffL;
 
-    /** Size of the packed form: the two halves of the address; stamp, kind and length; the two times. */
-    static final int WORDS = 4;
+    /** Size of the packed form: the two halves of the address; stamp, kind and length; end and keep; the time of the unban. */
+    static final int WORDS = 5;
+
+    /** Size of the packed form in older files, which lack the time of the unban. */
+    static final int OLD_WORDS = 4;
 
     private static final int STAMP_SHIFT = 16;
     private static final long AUTOMATIC = 0x100;
@@ -31,6 +36,11 @@ public record Ban(Network network, boolean automatic, long stampMillis, long unt
     public Ban {
         untilSeconds = Math.min(untilSeconds, FOR_EVER);
         keepSeconds = Math.min(Math.max(keepSeconds, untilSeconds), FOR_EVER);
+    }
+
+    /** A single ban, or a single unban if {@code untilSeconds} is 0. */
+    Ban(Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds) {
+        this(network, automatic, stampMillis, untilSeconds, keepSeconds, untilSeconds == 0 ? stampMillis : 0);
     }
 
     public Instant since() {
@@ -46,13 +56,20 @@ public record Ban(Network network, boolean automatic, long stampMillis, long unt
         return untilSeconds > nowSeconds;
     }
 
-    /** The later of two decisions about the same network. The order of the two does not matter. */
+    /** Combines two entries for the same network, in either order. Only an unban shortens a ban. */
     Ban merge(Ban other) {
-        boolean wins =
-                stampMillis != other.stampMillis ? stampMillis > other.stampMillis : untilSeconds < other.untilSeconds;
-        Ban later = wins ? this : other;
+        long lifted = Math.max(liftedMillis, other.liftedMillis);
         return new Ban(
-                network, automatic, later.stampMillis, later.untilSeconds, Math.max(keepSeconds, other.keepSeconds));
+                network,
+                automatic,
+                Math.max(stampMillis, other.stampMillis),
+                Math.max(endAfterUnban(lifted), other.endAfterUnban(lifted)),
+                Math.max(keepSeconds, other.keepSeconds),
+                lifted);
+    }
+
+    private long endAfterUnban(long unbanMillis) {
+        return unbanMillis > 0 && unbanMillis >= stampMillis ? 0 : untilSeconds;
     }
 
     void pack(long[] words, int index) {
@@ -61,16 +78,19 @@ public record Ban(Network network, boolean automatic, long stampMillis, long unt
         words[at + 1] = network.low();
         words[at + 2] = stampMillis << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length();
         words[at + 3] = untilSeconds << Integer.SIZE | keepSeconds;
+        words[at + 4] = liftedMillis;
     }
 
     static Ban unpack(long[] words, int index) {
         int at = index * WORDS;
+        long stamp = words[at + 2] >>> STAMP_SHIFT;
         return new Ban(
                 new Network(words[at], words[at + 1], length(words, index)),
                 (words[at + 2] & AUTOMATIC) != 0,
-                words[at + 2] >>> STAMP_SHIFT,
+                stamp,
                 until(words, index),
-                keep(words, index));
+                keep(words, index),
+                until(words, index) == 0 ? stamp : words[at + 4]);
     }
 
     static int length(long[] words, int index) {
@@ -93,7 +113,7 @@ public record Ban(Network network, boolean automatic, long stampMillis, long unt
         return words;
     }
 
-    /** For messages and files: base64, 43 characters for each ban. */
+    /** For messages and files: base64, 54 characters for each ban. */
     static String encode(long[] words) {
         ByteBuffer bytes = ByteBuffer.allocate(words.length * Long.BYTES);
         bytes.asLongBuffer().put(words);
@@ -102,14 +122,19 @@ public record Ban(Network network, boolean automatic, long stampMillis, long unt
 
     /** @throws IllegalArgumentException if the text is not valid */
     static List<Ban> decode(String text) {
+        return decode(text, WORDS);
+    }
+
+    /** @param size {@link #WORDS} or {@link #OLD_WORDS} */
+    static List<Ban> decode(String text, int size) {
         byte[] bytes = Base64.getDecoder().decode(text);
-        if (bytes.length % (WORDS * Long.BYTES) != 0) {
+        if (bytes.length % (size * Long.BYTES) != 0) {
             throw new IllegalArgumentException("a ban is incomplete");
         }
         long[] words = new long[bytes.length / Long.BYTES];
         ByteBuffer.wrap(bytes).asLongBuffer().get(words);
-        return IntStream.range(0, words.length / WORDS)
-                .mapToObj(i -> unpack(words, i))
+        return IntStream.range(0, words.length / size)
+                .mapToObj(i -> unpack(Arrays.copyOf(Arrays.copyOfRange(words, i * size, (i + 1) * size), WORDS), 0))
                 .toList();
     }
 }

@@ -49,7 +49,7 @@ final class BanExchange {
     private static final int GIVE_UP_AFTER = 12;
 
     /** Entries of a page. All shards together then have 360 kB on their way from one load balancer. */
-    private static final int PAGE = 500;
+    private static final int PAGE = 400;
 
     /** In place of a shard, it stands for the question for all digests. */
     private static final int DIGESTS = -1;

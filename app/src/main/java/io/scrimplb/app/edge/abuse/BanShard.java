@@ -12,7 +12,7 @@ import java.util.stream.IntStream;
 
 /** A part of the bans, sorted by network, packed into one array. Immutable. */
 final class BanShard {
-    /** Bans in a shard, with those that have ended. They take 320 kB, and 430 kB in a file. */
+    /** Bans in a shard, with those that have ended. They take 400 kB, and 540 kB in a file. */
     static final int MAX_ENTRIES = 10_000;
 
     static final BanShard EMPTY = new BanShard(new long[0]);

@@ -25,7 +25,7 @@ import java.util.stream.IntStream;
 
 /** Keeps the {@link BanTable} on disk, and the same on all load balancers. Any thread reads; only the worker changes. */
 final class BanStore {
-    /** Bans in one message, which then has 43 kB. */
+    /** Bans in one message, which then has 54 kB. */
     static final int BATCH = 1_000;
 
     /** How long an operator waits to learn who has a change on disk. */
@@ -38,7 +38,10 @@ final class BanStore {
     private static final Duration FETCHED_SAVE_DELAY = Duration.ofSeconds(1);
 
     /** The first line of a file. */
-    private static final String FORMAT = "bans 1\n";
+    private static final String FORMAT = "bans 2\n";
+
+    /** The first line of a file whose entries have {@link Ban#OLD_WORDS}. */
+    private static final String OLD_FORMAT = "bans 1\n";
 
     private final Worker worker;
     private final HybridClock clock;
@@ -88,6 +91,9 @@ final class BanStore {
     }
 
     private static List<Ban> parse(String text) throws IOException {
+        if (text.startsWith(OLD_FORMAT)) {
+            return Ban.decode(text.substring(OLD_FORMAT.length()), Ban.OLD_WORDS);
+        }
         if (!text.startsWith(FORMAT)) {
             throw new IOException("it has another format");
         }
@@ -157,7 +163,7 @@ final class BanStore {
     }
 
     /**
-     * A decision that outranks the one that is known here.
+     * A new decision, merged with what is known here.
      *
      * @param length how long the ban lasts; zero for an unban, empty until it is lifted
      * @param remembered how long it is kept at least, after it has ended

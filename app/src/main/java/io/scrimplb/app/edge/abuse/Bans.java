@@ -139,7 +139,7 @@ public final class Bans implements Feature {
     }
 
     /**
-     * Bans networks, in place of the operator's earlier bans of the same networks.
+     * Bans networks. An earlier ban of the same network stays in force if it lasts longer.
      *
      * @param length empty until they are lifted
      * @param who for the log
@@ -159,7 +159,8 @@ public final class Bans implements Feature {
                 throw new RefusedException("there would be more than " + MAX_BANS
                         + " bans; lift some, or ban networks in place of single addresses");
             }
-            List<String> warnings = warnings(networks.stream().flatMap(one -> warning(one).stream()));
+            List<String> warnings = warnings(networks.stream()
+                    .flatMap(one -> warning(one).or(() -> longerBan(one, length, now)).stream()));
             if (networks.size() == 1 && isExempt(networks.get(0).range())) {
                 throw new RefusedException(warnings.get(0));
             }
@@ -173,6 +174,13 @@ public final class Bans implements Feature {
                             .toList())
                     .thenApply(stored -> new Changed(stored, warnings));
         });
+    }
+
+    private Optional<String> longerBan(Network network, Optional<Duration> length, long nowSeconds) {
+        return length.flatMap(time -> store.table()
+                        .find(network, false)
+                        .filter(ban -> ban.holdsAt(nowSeconds + time.toSeconds() + 1)))
+                .map(ban -> network + " already has a longer ban, which stays in force; to shorten it, unban it first");
     }
 
     /** Whether a ban of this range would keep nobody out. */

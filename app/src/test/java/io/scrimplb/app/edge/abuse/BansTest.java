@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -209,11 +210,52 @@ class BansTest {
     }
 
     @Test
-    void aShorterBanOutlastsTheOldCopyOfALongerOne() throws Exception {
+    void aNewBanNeverShortensAnExistingOne() throws Exception {
+        Balancer a = new Balancer('a');
+        a.ban(CLIENT, Optional.empty());
+
+        assertThat(a.ban(CLIENT, Optional.of(Duration.ofMinutes(1))).warnings())
+                .singleElement()
+                .asString()
+                .contains("longer ban");
+        time.advance(Duration.ofMinutes(2));
+
+        assertThat(a.refuses(CLIENT)).isTrue();
+    }
+
+    @Test
+    void theLongerOfTwoBansHoldsWhenAPartitionHeals() throws Exception {
+        Balancer a = new Balancer('a');
+        Balancer b = new Balancer('b');
+        a.unban(CLIENT);
+        network.partition(b.id);
+        b.ban(CLIENT, HOUR);
+        time.advance(PROMISED);
+        a.ban(CLIENT, Optional.of(Duration.ofMinutes(1)));
+
+        network.partition();
+        time.advance(Duration.ofMinutes(2));
+
+        assertThat(List.of(a, b)).allMatch(one -> one.refuses(CLIENT));
+    }
+
+    @Test
+    void aFileWithoutTheTimesOfUnbansIsStillRead() throws Exception {
+        long[] words = Ban.pack(List.of(new Ban(Network.parse(CLIENT), false, 1, Ban.FOR_EVER, 0)));
+        Files.writeString(
+                Files.createDirectories(directory.resolve("lb-a/cluster")).resolve("bans-0"),
+                "bans 1\n" + Ban.encode(Arrays.copyOf(words, 4)));
+
+        assertThat(new Balancer('a').refuses(CLIENT)).isTrue();
+    }
+
+    @Test
+    void aShorterBanAfterAnUnbanOutlastsTheOldCopyOfALongerOne() throws Exception {
         Balancer a = new Balancer('a');
         Balancer b = new Balancer('b');
         a.ban(CLIENT, Optional.empty());
         network.partition(b.id);
+        a.unban(CLIENT);
         a.ban(CLIENT, Optional.of(Duration.ofMinutes(1)));
 
         time.advance(Duration.ofHours(1));
@@ -266,7 +308,7 @@ class BansTest {
 
         assertThat(b.bans.count(false)).isEqualTo(Bans.MAX_BANS);
         assertThat(Duration.ofNanos(time.nanoTime() - joined)).isLessThan(PROMISED);
-        assertThat(b.heapBytes).isLessThan(4_000_000);
+        assertThat(b.heapBytes).isEqualTo(Bans.MAX_BANS * 40L);
 
         network.partition(b.id);
         a.unban("2001::2");

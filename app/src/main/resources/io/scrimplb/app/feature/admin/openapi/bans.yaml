@@ -30,7 +30,7 @@ paths:
                         until: {type: string, format: date-time, description: Missing if it lasts until it is lifted}
         default: {$ref: "#/components/responses/Error"}
     post:
-      summary: Bans addresses and networks on all load balancers, in place of their earlier bans
+      summary: Bans addresses and networks on all load balancers. An earlier ban that lasts longer stays in force
       requestBody:
         content:
           application/json:
