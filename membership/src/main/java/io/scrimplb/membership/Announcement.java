@@ -1,6 +1,7 @@
 package io.scrimplb.membership;
 
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,6 +68,12 @@ public record Announcement(
     public Announcement via(@Nullable String address, List<Application> same, TunnelMode mode) {
         return new Announcement(
                 revision, address, same, leaving, mode, complete && same.size() == applications.size(), programVersion);
+    }
+
+    /** The same with further applications, after its own. */
+    public Announcement plus(List<Application> more) {
+        List<Application> all = Stream.concat(applications.stream(), more.stream()).toList();
+        return new Announcement(revision, advertiseAddress, all, leaving, tunnel, complete, programVersion);
     }
 
     /** The same with the version of the program. */

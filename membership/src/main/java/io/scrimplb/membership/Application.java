@@ -42,6 +42,9 @@ public record Application(
      */
     public static final String STOPPED = "[stopped]";
 
+    /** The names of endpoints that are {@linkplain #closed closed} begin with this. */
+    private static final String CLOSED = "[closed]";
+
     public Application {
         domains = List.copyOf(domains);
         paths = List.copyOf(paths);
@@ -84,6 +87,32 @@ public record Application(
     /** Whether it only stands for an application that is {@link #STOPPED}. */
     public boolean isStopped() {
         return endpointName().equals(STOPPED);
+    }
+
+    /**
+     * Only its name and routes, which load balancers keep closed while nobody serves them. A backend announces that for a definition that
+     * it cannot use, and a load balancer tells its parents in this way which routes are protected.
+     *
+     * @param number makes its {@link #identity} unique in an announcement
+     */
+    public Application closed(int number) {
+        return new Application(
+                name,
+                domains,
+                paths,
+                listenPort,
+                NO_PORT,
+                protocol,
+                null,
+                0,
+                ApplicationOptions.NONE,
+                branch,
+                NamedEndpoint.of(CLOSED + number, null));
+    }
+
+    /** Whether it was made by {@link #closed}, and so offers nothing. */
+    public boolean isClosed() {
+        return endpoint != null && endpoint.name().startsWith(CLOSED);
     }
 
     /** Its own address; null for that of the backend. */

@@ -10,8 +10,13 @@ public record Inquiry(long number, Question question, Application application) {
     public enum Question {
         /** What would happen if it announced the application, in place of one with that name. */
         ADDING,
-        /** What would happen if it stopped announcing it. */
+        /** What would happen if it stopped announcing it, and then asked {@link #REOPENING}. */
         REMOVING,
+        /**
+         * Whether the paths of an application that it no longer announces are open. The load balancer opens them before it answers.
+         * The application is {@linkplain Application#closed closed} if the member knows only its name.
+         */
+        REOPENING,
         /** Whether and where it is served. */
         SERVING
     }

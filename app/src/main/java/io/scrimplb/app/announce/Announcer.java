@@ -128,11 +128,6 @@ public final class Announcer implements Feature, MembershipEvents {
                         .findFirst());
     }
 
-    /** Whether all sources could be read in full. */
-    public boolean hasReadAll() {
-        return offered.problems().isEmpty();
-    }
-
     /** What the sources say about an application. */
     List<String> problems(String application) {
         return offered.problems().stream()
@@ -292,7 +287,10 @@ public final class Announcer implements Feature, MembershipEvents {
                                     NamedEndpoint.of(one.endpointName(), place.getHostAddress()));
                 })
                 .toList();
-        audience.announce(next, next.via(next.advertiseAddress(), located, next.tunnel()));
+        List<Application> closed = offered.closed();
+        audience.announce(
+                next.plus(closed),
+                next.via(next.advertiseAddress(), located, next.tunnel()).plus(closed));
     }
 
     private void send(BackendCondition condition) {

@@ -8,6 +8,8 @@ import io.scrimplb.app.config.Effects;
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.local.server.HiddenHomes;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
 import io.scrimplb.membership.Member;
@@ -15,6 +17,7 @@ import io.scrimplb.membership.Membership;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.membership.Placement;
 import io.scrimplb.membership.Role;
+import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.seed.io.Backoff;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -174,6 +177,10 @@ public final class ApplicationChanges implements MembershipEvents {
                 wanted.endpoint() == null && Objects.equals(wanted.listenPort(), wanted.applicationPort())
                         ? wanted
                         : wanted.at(1, null);
+        return ask(question, application);
+    }
+
+    private Placement ask(Inquiry.Question question, Application application) throws RefusedException {
         long number = ++lastNumber;
         long end = System.nanoTime() + PATIENCE.toNanos();
         boolean answered = false;
@@ -227,12 +234,15 @@ public final class ApplicationChanges implements MembershipEvents {
         }
     }
 
-    /** What {@link #remove} would do; empty if this process has no application of that name. */
+    /** What {@link #remove} would do; empty if this process has no application of that name, and no path is closed for it. */
     public synchronized Optional<Effects> effectsOfRemoving(String name) throws RefusedException {
         ApplicationFlag flag = added().get(name);
         if (flag == null) {
             refuseIfDefined(name);
-            return Optional.empty();
+            return canAskAbout(name)
+                    ? Optional.of(effects(ask(Inquiry.Question.REMOVING, onlyName(name))))
+                            .filter(effects -> !effects.takesAway().isEmpty())
+                    : Optional.empty();
         }
         Optional<String> origin = announcer.origin(name).filter(place -> !place.equals(AddedApplications.NAME));
         if (origin.isPresent()) {
@@ -242,24 +252,53 @@ public final class ApplicationChanges implements MembershipEvents {
         // An application can be removed also while no load balancer answers.
         Effects unknown = new Effects(List.of(name + " is no longer served from this machine"), List.of(), false);
         try {
-            boolean alone = cluster.get()
-                    .map(joined -> joined.view().count(Role.LOAD_BALANCER) == 0)
-                    .orElse(true);
-            Effects effects = alone ? unknown : effects(ask(Inquiry.Question.REMOVING, flag));
+            Effects effects = canAskAbout(name) ? effects(ask(Inquiry.Question.REMOVING, flag)) : unknown;
             return Optional.of(effects.takesAway().isEmpty() ? unknown.and(effects) : effects);
         } catch (RefusedException silent) {
             return Optional.of(unknown);
         }
     }
 
-    /** Removes an application of {@link #add}, if there is one. */
-    public synchronized void remove(String name) throws RefusedException {
+    /** Whether there is a load balancer to ask. Only a load balancer itself can ask about the qualified name of a tenant's application. */
+    private boolean canAskAbout(String name) {
+        return cluster.get()
+                .map(Membership::view)
+                .filter(view -> view.count(Role.LOAD_BALANCER) > 0)
+                .filter(view -> view.self().role() == Role.LOAD_BALANCER
+                        || ApplicationRules.broken(onlyName(name)).isEmpty())
+                .isPresent();
+    }
+
+    private static Application onlyName(String name) {
+        return new Application(
+                        name, List.of(), List.of("/"), null, 1, ApplicationProtocol.HTTP, null, 0, ApplicationOptions.NONE)
+                .closed(0);
+    }
+
+    /**
+     * Removes an application of {@link #add}, if there is one, and reopens the paths that are closed for that name.
+     *
+     * @return what a person should know about paths that may still be closed, one line each
+     */
+    public synchronized List<String> remove(String name) throws RefusedException {
+        ApplicationFlag flag = added().get(name);
+        if (flag == null) {
+            return ask(Inquiry.Question.REOPENING, onlyName(name)).notes();
+        }
         try {
-            if (added().containsKey(name)) {
-                saved().set(name, Optional.empty());
-            }
+            saved().set(name, Optional.empty());
         } catch (IOException e) {
             throw new RefusedException(String.valueOf(e.getMessage()));
+        }
+        if (announcer.origin(name).isPresent()) {
+            return List.of();
+        }
+        List<String> unanswered = List.of(
+                "no load balancer answers; if it was protected, its paths stay closed until you repeat this command");
+        try {
+            return canAskAbout(name) ? ask(Inquiry.Question.REOPENING, flag).notes() : unanswered;
+        } catch (RefusedException silent) {
+            return unanswered;
         }
     }
 

@@ -14,6 +14,7 @@ public interface ApplicationSource extends AutoCloseable {
      * All that a source has now. An application that it had before and lacks now was removed on purpose. So a source that cannot be
      * read keeps its last applications, and adds a problem.
      *
+     * @param applications {@linkplain ApplicationConfig#closed closed} ones stand for definitions that cannot be used
      * @param problems one line each
      * @param warnings the same for what keeps no application from working as it is written
      * @param outdated the applications that go on as they were before a problem, by its line

@@ -101,6 +101,7 @@ final class DirectoryApplications implements ApplicationSource {
     private void handOver(Consumer<Contents> consumer) {
         vanished.values().removeIf(one -> one.waited && one.errorsBefore.containsAll(last.errors()));
         List<ApplicationConfig> applications = new ArrayList<>(last.applications());
+        applications.addAll(last.closed());
         Map<String, String> lines = byFile(last.problems());
         Set<String> problems = new TreeSet<>(lines.values());
         Map<String, List<String>> outdated = new HashMap<>();

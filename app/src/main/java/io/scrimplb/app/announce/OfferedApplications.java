@@ -26,6 +26,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -58,6 +59,9 @@ final class OfferedApplications {
     /** The announced and the hidden endpoints, by {@link #place}. */
     private volatile Map<String, Application> endpoints = Map.of();
 
+    /** The routes of the definitions that cannot be used. */
+    private List<Application> closed = List.of();
+
     private boolean complete = true;
     private Announcement current;
 
@@ -80,6 +84,11 @@ final class OfferedApplications {
 
     synchronized Announcement current() {
         return current;
+    }
+
+    /** What the load balancers get in addition to {@link #current}; see {@link Application#closed}. */
+    synchronized List<Application> closed() {
+        return closed;
     }
 
     /**
@@ -161,11 +170,17 @@ final class OfferedApplications {
         hosts.close();
     }
 
-    /** The endpoints that the sources define, by the names of their applications. */
-    private Map<String, List<ApplicationConfig>> read(List<Problem> found, List<Problem> warnings) {
+    /**
+     * The endpoints that the sources define, by the names of their applications.
+     *
+     * @param skipped gets the definitions that cannot be used
+     */
+    private Map<String, List<ApplicationConfig>> read(
+            List<Problem> found, List<Problem> warnings, List<ApplicationConfig> skipped) {
         List<ApplicationConfig> all = new ArrayList<>();
         origins = new HashMap<>();
         sources.getOrDefault(Subject.APPLICATION_FILE, ApplicationSource.Contents.EMPTY).applications().stream()
+                .filter(application -> !application.toApplication().isClosed())
                 .map(ApplicationConfig::name)
                 .filter(isFlag)
                 .forEach(name -> origins.put(name, Subject.APPLICATION_FILE));
@@ -180,6 +195,10 @@ final class OfferedApplications {
             }
             present.warnings().forEach(warning -> warnings.add(new Problem(name, warning)));
             for (ApplicationConfig application : present.applications()) {
+                if (application.toApplication().isClosed()) {
+                    skipped.add(application);
+                    continue;
+                }
                 String first = origins.computeIfAbsent(application.name(), unused -> name);
                 if (first.equals(name)) {
                     all.add(application);
@@ -190,6 +209,7 @@ final class OfferedApplications {
                     warnings.add(
                             definedTwice(application.name(), first, "--app", "start the process without that flag"));
                 } else {
+                    skipped.add(application);
                     found.add(new Problem(
                             name,
                             "application " + application.name() + " is skipped: " + first
@@ -231,7 +251,8 @@ final class OfferedApplications {
     private synchronized boolean merge() {
         List<Problem> found = new ArrayList<>();
         List<Problem> warnings = new ArrayList<>();
-        Map<String, List<ApplicationConfig>> definitions = read(found, warnings);
+        List<ApplicationConfig> skipped = new ArrayList<>();
+        Map<String, List<ApplicationConfig>> definitions = read(found, warnings, skipped);
         Overlay.Result wanted = overlay.apply(definitions);
         List<ApplicationConfig> all = new ArrayList<>(wanted.announced());
         all.addAll(wanted.hidden());
@@ -247,6 +268,7 @@ final class OfferedApplications {
             String source = origins.getOrDefault(one.name(), "");
             if (one.local().isEmpty() && local.ports().contains(one.applicationPort())) {
                 // Its clients would get another application's files without the filters of that one.
+                skipped.add(one);
                 found.add(new Problem(
                         source,
                         "application " + one.name() + " is skipped: this process serves a directory or socket at port "
@@ -275,8 +297,12 @@ final class OfferedApplications {
                 .toList();
         boolean changed = !placed.equals(endpoints);
         endpoints = placed;
-        if (!applications.equals(current.applications())) {
+        List<Application> nextClosed = IntStream.range(0, skipped.size())
+                .mapToObj(i -> skipped.get(i).toApplication().closed(i))
+                .toList();
+        if (!applications.equals(current.applications()) || !nextClosed.equals(closed)) {
             changed = true;
+            closed = nextClosed;
             complete = applications.size() == wanted.announced().size();
             current = next(applications, false);
         }

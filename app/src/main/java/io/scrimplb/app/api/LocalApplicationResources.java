@@ -109,10 +109,11 @@ public final class LocalApplicationResources {
             if (unsaved.isPresent()) {
                 return unsaved.get();
             }
-            changes.remove(name);
+            List<String> notes = changes.remove(name);
             log.info("{} has removed the application {}", request.caller().name(), name);
             ObjectNode answer = json.createObjectNode().put("message", "removed");
             Confirmation.write(effects, answer);
+            notes.forEach(answer.putArray("notes")::add);
             return RevisionJson.reply(200, answer);
         } catch (ApplicationChanges.RefusedException e) {
             return Reply.text(409, String.valueOf(e.getMessage()));

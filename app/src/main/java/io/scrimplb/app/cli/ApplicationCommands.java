@@ -115,12 +115,14 @@ record ApplicationCommands(CommandContext context) {
     CommandSpec remove() {
         CommandSpec spec = CommandSpecs.create(
                 "remove",
-                "Removes an application that 'scrimp add' has added.",
+                "Removes an application of 'scrimp add', or reopens closed paths.",
                 "",
                 "Example:  scrimp remove wiki",
                 "",
                 "Running requests finish. Its paths then belong to the application at /. If that",
-                "lacks a password or another protection that this one has, it asks first.");
+                "lacks a password or another protection that this one has, it asks first.",
+                "The paths of a protected application that has disappeared in any other way stay",
+                "closed until you run this command on a load balancer or a backend of its owner.");
         BooleanSupplier yes = CommandSpecs.flag(spec, YES, "-y", "--yes");
         ConfigFlags flags = new ConfigFlags(spec).withProcessAddress();
         PositionalParamSpec named = argument(spec, "NAME", "The application");
@@ -149,7 +151,10 @@ record ApplicationCommands(CommandContext context) {
                                 + "; scrimp status shows which machine or static backend offers it");
             }
             context.out().println("removed " + name);
-            removed.forEach(answer -> printNotes(answer.path("takes-away")));
+            for (JsonNode answer : removed) {
+                printNotes(answer.path("takes-away"));
+                printNotes(answer.path("notes"));
+            }
             elsewhere.forEach(why -> context.out().println("note: the backend still offers it: " + why));
             return ExitCode.OK;
         });

@@ -63,6 +63,11 @@ public record ApplicationConfig(
                 endpoint.orElse(null));
     }
 
+    /** Only its name and routes, for a definition that cannot be used; see {@link Application#closed}. */
+    public ApplicationConfig closed() {
+        return at(Application.NO_PORT, Optional.empty(), Optional.ofNullable(toApplication().closed(0).endpoint()));
+    }
+
     /** The same application at another place. */
     public ApplicationConfig at(int port, Optional<LocalTarget> otherLocal, Optional<NamedEndpoint> otherEndpoint) {
         return new ApplicationConfig(

@@ -82,13 +82,16 @@ public final class ApplicationDirectory {
      * @param problems errors in files that were skipped, and missing error pages
      * @param warnings warnings, one line each
      * @param outdated the applications that go on although their file has a problem, by that file
+     * @param closed the routes of the definitions that were skipped, as in {@link ApplicationConfig#closed}
      */
     public record Reading(
             List<ApplicationConfig> applications,
             List<ConfigProblem> problems,
             List<String> warnings,
-            Map<String, List<String>> outdated) {
+            Map<String, List<String>> outdated,
+            List<ApplicationConfig> closed) {
         public Reading {
+            closed = List.copyOf(closed);
             applications = List.copyOf(applications);
             problems = List.copyOf(problems);
             warnings = List.copyOf(warnings);
@@ -96,7 +99,7 @@ public final class ApplicationDirectory {
         }
 
         public Reading(List<ApplicationConfig> applications, List<ConfigProblem> problems, List<String> warnings) {
-            this(applications, problems, warnings, Map.of());
+            this(applications, problems, warnings, Map.of(), List.of());
         }
 
         /** The problems that may hide an application. */
@@ -112,6 +115,7 @@ public final class ApplicationDirectory {
      *
      * @param text what the applications were read from; empty if there are none
      * @param named other files that it names and that were read
+     * @param closed the routes that can be made out of an invalid file
      */
     record FileReading(
             Path file,
@@ -119,9 +123,10 @@ public final class ApplicationDirectory {
             List<Path> named,
             List<Located> applications,
             List<ConfigProblem> problems,
-            List<String> warnings) {
+            List<String> warnings,
+            List<ApplicationConfig> closed) {
         FileReading withoutText() {
-            return new FileReading(file, "", named, applications, problems, warnings);
+            return new FileReading(file, "", named, applications, problems, warnings, closed);
         }
     }
 
@@ -284,7 +289,10 @@ public final class ApplicationDirectory {
         decoded.forEach(values -> LocalTargetSchema.checkAllowed(values, allowed, problems));
         decoded.forEach(values -> SleepSchema.checkAllowed(values, allowedUnits, problems));
         if (!problems.isEmpty()) {
-            return new FileReading(file, "", List.of(), List.of(), problems.list(), List.of());
+            String fileName = String.valueOf(file.getFileName());
+            List<ApplicationConfig> closed = UnreadableDefinitions.in(
+                    source.orElse(""), DocumentParser.isYaml(name), fileName.replaceFirst("\\.scrimp\\.[a-z]+$", ""));
+            return new FileReading(file, "", List.of(), List.of(), problems.list(), List.of(), closed);
         }
         List<String> warnings = new ArrayList<>();
         List<Located> located = new ArrayList<>();
@@ -297,7 +305,7 @@ public final class ApplicationDirectory {
                     .ifPresent(authorities -> named.add(authorities.file()));
             located.addAll(Located.of(values, allowed));
         }
-        return new FileReading(file, source.orElse(""), named, located, inlined.missingPages(), warnings);
+        return new FileReading(file, source.orElse(""), named, located, inlined.missingPages(), warnings, List.of());
     }
 
     /** If two files have different applications with the same name, the first file wins. */
@@ -308,7 +316,9 @@ public final class ApplicationDirectory {
         List<ApplicationConfig> applications = new ArrayList<>();
         Map<String, List<Located>> byName = new HashMap<>();
         Map<String, List<String>> outdated = new HashMap<>();
+        List<ApplicationConfig> closed = new ArrayList<>();
         for (FileReading reading : readings) {
+            closed.addAll(reading.closed());
             if (!reading.problems().isEmpty() && !reading.applications().isEmpty()) {
                 outdated.put(
                         reading.file().toString(),
@@ -322,8 +332,11 @@ public final class ApplicationDirectory {
             for (Located located : reading.applications()) {
                 located.joinTo(byName)
                         .ifPresentOrElse(
-                                why -> problems.add(new ConfigProblem(
-                                        located.origin(), located.path(), why + "; this one is skipped")),
+                                why -> {
+                                    problems.add(new ConfigProblem(
+                                            located.origin(), located.path(), why + "; this one is skipped"));
+                                    closed.add(located.application().closed());
+                                },
                                 () -> applications.add(located.application()));
             }
         }
@@ -331,7 +344,8 @@ public final class ApplicationDirectory {
                 applications,
                 ProblemList.shortened(problems),
                 warnings.subList(0, Math.min(warnings.size(), MAX_NOTES)),
-                outdated);
+                outdated,
+                closed);
     }
 
     /** Reads {@code ca} files with less detailed error messages. */

@@ -188,7 +188,7 @@ final class DirectoryScan {
         if (before.isEmpty()) {
             FileReading earlier = Optional.ofNullable(beforeRestart.get(file.toString()))
                     .map(text -> directory.read(file, text))
-                    .orElse(new FileReading(file, "", List.of(), List.of(), List.of(), List.of()));
+                    .orElse(new FileReading(file, "", List.of(), List.of(), List.of(), List.of(), List.of()));
             return settle(stamps, latest, earlier, now, now);
         }
         KnownFile earlier = before.get();
@@ -217,7 +217,8 @@ final class DirectoryScan {
                 List.of(),
                 inForce.applications(),
                 problems(latest, inForce),
-                inForce.warnings());
+                inForce.warnings(),
+                latest.closed());
         return new KnownFile(stamps, latest, kept, Optional.empty());
     }
 

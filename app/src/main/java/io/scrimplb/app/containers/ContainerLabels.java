@@ -4,6 +4,7 @@ import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.config.ApplicationLabels;
 import io.scrimplb.app.config.ConfigException;
 import io.scrimplb.app.config.DockerConfig;
+import io.scrimplb.app.config.UnreadableDefinitions;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.QuotedText;
 import io.scrimplb.app.config.schema.ValueOrigin;
@@ -94,7 +95,7 @@ record ContainerLabels(
             } catch (ConfigException bad) {
                 bad.problems().forEach(problem -> problems.add(problem.toString()));
             }
-            routesOnly(container, labels).ifPresent(closed::add);
+            closed.add(UnreadableDefinitions.inLabels(labels, fitting(labels.getOrDefault(NAME, ""), MAX_NAME_CHARS)));
         });
         // nginx-proxy balances all containers of one host.
         boolean joins = !own.containsKey(NAME)
@@ -162,18 +163,6 @@ record ContainerLabels(
     private static ConfigException missing(Container container, String key, String message) {
         return new ConfigException(
                 List.of(new ConfigProblem(new ValueOrigin.Container(container.name()), PREFIX + key, message)));
-    }
-
-    private static Optional<ApplicationConfig> routesOnly(Container container, Map<String, String> labels) {
-        Map<String, String> routes = new HashMap<>(labels);
-        routes.keySet().removeIf(label -> !label.equals(NAME) && !ROUTES.contains(label));
-        routes.putAll(Map.of("port", "1", "queue-size", "0"));
-        routes.computeIfPresent(NAME, (key, name) -> fitting(name, MAX_NAME_CHARS));
-        try {
-            return Optional.of(ApplicationLabels.read(container.name(), routes));
-        } catch (ConfigException bad) {
-            return Optional.empty();
-        }
     }
 
     /** Whether there is a label for one of these keys, or for an element of it. */

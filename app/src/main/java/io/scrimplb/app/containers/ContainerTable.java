@@ -235,11 +235,11 @@ final class ContainerTable {
                                 + " gets no requests: " + why));
             }
         }
-        oldestFirst.forEach(entry -> entry.labels.closed().forEach(routes -> close(entry, routes)));
+        List<ApplicationConfig> announced = new ArrayList<>();
+        oldestFirst.forEach(entry -> entry.labels.closed().forEach(routes -> announced.add(close(entry, routes))));
         applications
                 .values()
                 .removeIf(known -> known.entries.isEmpty() && !now.isBefore(known.lastSeen.plus(REPLACEMENT)));
-        List<ApplicationConfig> announced = new ArrayList<>();
         Map<String, List<String>> containers = new HashMap<>();
         applications.forEach((name, known) -> {
             announced.addAll(known.endpoints);
@@ -290,18 +290,17 @@ final class ContainerTable {
     }
 
     /**
-     * A container with a wrong label has not been removed, so its application stays as it was. A path that was never served stays closed
-     * too. Otherwise the application at {@code /} would get its requests, without its filters.
+     * A container with a wrong label has not been removed, so its application stays as it was.
+     *
+     * @return its routes with the name of that application, for the load balancers to keep closed
      */
-    private void close(Entry entry, ApplicationConfig routes) {
+    private ApplicationConfig close(Entry entry, ApplicationConfig routes) {
         String name = nameFor(entry, routes);
-        if (!routes.paths().contains("/")) {
-            applications.computeIfAbsent(name, unknown -> new Known(new Labelled(routes, routes)));
-        }
         Known known = applications.get(name);
         if (known != null) {
             known.entries.add(entry);
         }
+        return routes.named(name);
     }
 
     /** An application without endpoints leaves a route to another one that serves it. Its other routes stay closed. Empty if none is left. */

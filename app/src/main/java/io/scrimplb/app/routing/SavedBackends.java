@@ -123,9 +123,6 @@ public final class SavedBackends {
             if (backend.lastSeen() != null) {
                 entry.put("last-seen", backend.lastSeen().toString());
             }
-            if (backend.isOwn()) {
-                entry.put("own", true);
-            }
             entry.put("name", member.name())
                     .put("address", member.address().getAddress().getHostAddress())
                     .put("port", member.address().getPort())
@@ -167,7 +164,8 @@ public final class SavedBackends {
                             ? Instant.parse(backend.path("last-seen").asText())
                             : written(json))
                     .plus(shift);
-            if (!lastSeen.plus(MAX_UNSEEN).isBefore(clock.instant())) {
+            // Older files also have the load balancer's own applications.
+            if (!backend.has("own") && !lastSeen.plus(MAX_UNSEEN).isBefore(clock.instant())) {
                 backend(backend, lastSeen).ifPresent(known::add);
             }
         }
@@ -183,7 +181,7 @@ public final class SavedBackends {
             Member member = new Member(
                     knowledge.memberId(),
                     json.path("name").asText(),
-                    json.path("own").asBoolean() ? Role.LOAD_BALANCER : Role.BACKEND,
+                    Role.BACKEND,
                     new InetSocketAddress(address.get(), json.path("port").asInt()));
             return Optional.of(new SavedBackend(member, knowledge.announcement(), knowledge.facts(), lastSeen));
         }

@@ -43,7 +43,7 @@ final class ContainerTableTest {
         now = now.plus(time);
         return applications().stream()
                 .map(ApplicationConfig::toApplication)
-                .map(one -> one.hasPort() ? one.identity() : one.name() + "?")
+                .map(one -> one.hasPort() ? one.identity() : one.name() + (one.isClosed() ? " closed" : "?"))
                 .toList();
     }
 
@@ -85,7 +85,7 @@ final class ContainerTableTest {
         run("site", DOMAIN);
         run("admin", DOMAIN, ADMIN, "scrimp.filters.0.alow=10.0.0.0/8");
 
-        assertThat(after(Duration.ofDays(1))).containsExactly("admin?", "site/site");
+        assertThat(after(Duration.ofDays(1))).containsExactly("admin closed", "site/site");
     }
 
     @Test
@@ -94,8 +94,8 @@ final class ContainerTableTest {
         table.remove("old");
         run("new", DOMAIN, "scrimp.name=site", "scrimp.weight=much");
 
-        assertThat(after(Duration.ofDays(1))).containsExactly("site?");
-        assertThat(applications().get(0).options().settings()).contains("10.0.0.0/8");
+        assertThat(after(Duration.ofDays(1))).containsExactly("site closed", "site?");
+        assertThat(applications().get(1).options().settings()).contains("10.0.0.0/8");
     }
 
     @Test

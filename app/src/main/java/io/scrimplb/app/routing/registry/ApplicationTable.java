@@ -42,6 +42,7 @@ final class ApplicationTable {
     private final ApplicationQuota quota;
     private final ReachabilityChecks reachability;
     private final ClaimTable claims;
+    private final ClosedPaths closed;
     private final SortedMap<String, RegisteredApplication> applications = new TreeMap<>();
     /** Those with retained offers or remembered requests. Time and reachability matter only for these few. */
     private final Map<String, RegisteredApplication> leftovers = new TreeMap<>();
@@ -65,6 +66,7 @@ final class ApplicationTable {
         this.rememberFor = rememberFor;
         this.quota = quota;
         this.claims = new ClaimTable(policy);
+        this.closed = new ClosedPaths(claims);
     }
 
     /** A copy. */
@@ -73,6 +75,7 @@ final class ApplicationTable {
         this.rememberFor = original.rememberFor;
         this.quota = quota;
         this.claims = original.claims.copy();
+        this.closed = new ClosedPaths(original.closed, claims);
         applications.putAll(original.applications);
         applications.replaceAll((name, one) -> one.copy(claims, reachability, tracker));
         original.leftovers
@@ -87,6 +90,7 @@ final class ApplicationTable {
     /** Replaces the policy after a reload. All offers have to be replaced after it. */
     void policy(ClaimPolicy next) {
         claims.policy(next);
+        closed.policyChanged();
     }
 
     private void track(RegisteredApplication application) {
@@ -131,6 +135,10 @@ final class ApplicationTable {
 
     ClaimTable claims() {
         return claims;
+    }
+
+    ClosedPaths closed() {
+        return closed;
     }
 
     /** A live view, ordered by name. */
@@ -187,6 +195,7 @@ final class ApplicationTable {
         Set<String> names = new TreeSet<>();
         for (String source : sources) {
             refusals.remove(source);
+            closed.withdraw(source);
             Set<String> ofSource = namesBySource.remove(source);
             names.addAll(ofSource == null ? Set.of() : ofSource);
         }
@@ -225,6 +234,15 @@ final class ApplicationTable {
             removeIfGone(application);
         }
         limitRemembered(now);
+    }
+
+    /** Removes the retained offer of a backend for one application. */
+    void removeRetained(String source, String name, Instant now) {
+        RegisteredApplication application = applications.get(name);
+        if (application != null) {
+            application.removeRetained(source, now);
+            removeIfGone(application);
+        }
     }
 
     /** Forgets an application at once if nobody offers it. */

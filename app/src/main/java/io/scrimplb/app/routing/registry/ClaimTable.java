@@ -85,10 +85,19 @@ final class ClaimTable {
      * @param before the requests of the previous call
      */
     void replace(String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
-        Change change = new Change(application, after, ++sequence);
+        apply(new Change(application, false, after, ++sequence), before);
+    }
+
+    /** The same for the {@link ClosedPaths} of an application, which are kept apart from its other claims. */
+    void replaceClosed(
+            String application, Collection<RouteClaim.Request> before, Collection<RouteClaim.Request> after) {
+        apply(new Change(application, true, after, ++sequence), before);
+    }
+
+    private void apply(Change change, Collection<RouteClaim.Request> before) {
         Set<String> concerned = new LinkedHashSet<>();
         before.forEach(request -> concerned.addAll(request.routes().hosts()));
-        after.forEach(request -> concerned.addAll(request.routes().hosts()));
+        change.requests.forEach(request -> concerned.addAll(request.routes().hosts()));
         concerned.forEach(change::at);
         // Last, so that an application that changes its claims on a port does not lose the port to one that waits for
         // it.
@@ -103,6 +112,7 @@ final class ClaimTable {
      */
     private final class Change {
         private final String application;
+        private final boolean closed;
         private final Collection<RouteClaim.Request> requests;
         private final long sequence;
         private final Map<List<String>, List<String>> paths = new HashMap<>();
@@ -110,7 +120,8 @@ final class ClaimTable {
         private final Map<RouteClaim, RouteClaim> claims = new HashMap<>();
         private final Set<PortUsage> touched = new LinkedHashSet<>();
 
-        Change(String application, Collection<RouteClaim.Request> requests, long sequence) {
+        Change(String application, boolean closed, Collection<RouteClaim.Request> requests, long sequence) {
+            this.closed = closed;
             this.application = application;
             this.requests = requests;
             this.sequence = sequence;
@@ -121,7 +132,10 @@ final class ClaimTable {
             List<RouteClaim> own = new ArrayList<>();
             List<RouteClaim> others = new ArrayList<>();
             for (RouteClaim claim : present) {
-                (claim.claimant().application().equals(application) ? own : others).add(claim);
+                Claimant claimant = claim.claimant();
+                boolean isOwn = claimant.application().equals(application)
+                        && claimant.rank().closed() == closed;
+                (isOwn ? own : others).add(claim);
             }
             List<RouteClaim> created = claimsAt(host, own);
             if (created.equals(own)) {

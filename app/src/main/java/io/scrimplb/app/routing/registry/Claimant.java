@@ -26,18 +26,26 @@ record Claimant(Rank rank, long sequence, String application, Claims rights) imp
          * Tenants do not get it meanwhile, so waiting for a restart gains them nothing.
          */
         TRUSTED_REMEMBERED,
+        /** The operator's {@link ClosedPaths}. They answer 503, and are never forgotten. */
+        TRUSTED_CLOSED,
         /** Tenants. */
         LIMITED,
         /** Tenants that are gone. */
-        LIMITED_REMEMBERED;
+        LIMITED_REMEMBERED,
+        /** The {@link ClosedPaths} of tenants. */
+        LIMITED_CLOSED;
 
         boolean limited() {
-            return this == LIMITED || this == LIMITED_REMEMBERED;
+            return this == LIMITED || this == LIMITED_REMEMBERED || this == LIMITED_CLOSED;
+        }
+
+        boolean closed() {
+            return this == TRUSTED_CLOSED || this == LIMITED_CLOSED;
         }
 
         /** Whether the application has no endpoint left. */
         boolean remembered() {
-            return this == TRUSTED_REMEMBERED || this == LIMITED_REMEMBERED;
+            return this == TRUSTED_REMEMBERED || this == LIMITED_REMEMBERED || closed();
         }
 
         /** Whether a claim keeps its position in time when it changes to the other rank. */

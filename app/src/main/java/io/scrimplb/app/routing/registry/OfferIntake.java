@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -58,12 +59,20 @@ final class OfferIntake {
      * @param source handle of a member, or id of a leased application
      * @param own address of the source, as it says
      * @param facts what its connection proves
+     * @param away whether the announcement is the last one of a backend that has left
      */
-    void replace(String source, @Nullable InetAddress own, Announcement announcement, MemberFacts facts, Instant now) {
+    void replace(
+            String source,
+            @Nullable InetAddress own,
+            Announcement announcement,
+            MemberFacts facts,
+            boolean away,
+            Instant now) {
         Claims rights = comparable(facts.claims());
         Map<String, List<Application>> byName = new LinkedHashMap<>();
         List<String> doubles = new ArrayList<>();
         announcement.applications().stream()
+                .filter(application -> !application.isClosed())
                 .collect(Collectors.groupingBy(Application::name, LinkedHashMap::new, Collectors.toList()))
                 .forEach((announced, same) -> {
                     if (byName.putIfAbsent(validator.name(same.get(0), ownerRights(same.get(0), rights)), same)
@@ -95,6 +104,41 @@ final class OfferIntake {
                             + OfferValidator.listed(doubles) + "; rename them");
         }
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
+        List<ClosedPaths.Definition> definitions = announcement.applications().stream()
+                .flatMap(application -> definition(source, application, ownerRights(application, rights)).stream())
+                .toList();
+        if (away) {
+            applications.closed().defineAway(definitions, now);
+        } else {
+            applications.closed().define(source, definitions, now);
+        }
+    }
+
+    /** Empty if the owner may have none of its routes. */
+    private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
+        String name = validator.name(application, rights);
+        ClosedPath.Place place = ClosedPath.Place.of(application);
+        boolean readable = !application.isClosed();
+        boolean closes =
+                !readable || validator.isProtected(name, application.options().settings());
+        return closes && validator.routes(place, rights).isEmpty()
+                ? Optional.empty()
+                : Optional.of(new ClosedPaths.Definition(
+                        name, rights, place, closes, readable, readable && isAccepted(source, name)));
+    }
+
+    private boolean isAccepted(String source, String name) {
+        Offer offer = applications.offer(source, name);
+        return offer != null && offer.refusals().isEmpty();
+    }
+
+    /** The definition of a static backend whose offer is in the table. */
+    ClosedPaths.Definition definition(StaticApplication application) {
+        String name = application.name();
+        var place = new ClosedPath.Place(
+                application.protocol(), application.listenPort(), application.domains(), application.paths(), true);
+        boolean closes = validator.isProtected(name, application.options().settings());
+        return new ClosedPaths.Definition(name, Claims.UNLIMITED, place, closes, true, isAccepted(Offer.STATIC, name));
     }
 
     /**
@@ -110,12 +154,19 @@ final class OfferIntake {
     /** Removes all offers of a source. */
     void remove(String source, boolean onPurpose, Instant now) {
         quota.remove(source);
+        applications.closed().withdraw(source);
         applications.replace(source, Map.of(), name -> onPurpose, now);
     }
 
     /** The name that an application of a member has here. */
     String name(Application application, MemberFacts facts) {
         return validator.name(application, comparable(facts.claims()));
+    }
+
+    /** Whether an entry has the name and the owner of a member's application. */
+    boolean isAbout(ClosedPath entry, Application application, MemberFacts facts) {
+        Claims rights = ownerRights(application, comparable(facts.claims()));
+        return entry.rights().equals(rights) && entry.name().equals(validator.name(application, rights));
     }
 
     /** The offer that an application would make, whatever its address is. Changes nothing. */

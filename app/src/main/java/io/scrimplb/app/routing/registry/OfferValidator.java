@@ -277,6 +277,27 @@ final class OfferValidator {
         return protocol == ApplicationProtocol.TLS ? policy.tls().httpsPort() : policy.defaultListenPort();
     }
 
+    /** The routes of a place that an owner may have. */
+    RouteSet routes(ClosedPath.Place place, Claims rights) {
+        Request request = new Request(place.listenPort(), place.domains(), place.paths(), place.permitted(), rights);
+        return routes("", place.protocol(), request, new ArrayList<>());
+    }
+
+    /**
+     * Whether an application has protection that another one may lack. Settings that cannot be read count as protection.
+     *
+     * @param own the settings that it sets itself; null for none
+     */
+    boolean isProtected(String name, @Nullable String own) {
+        List<FilterSpec> common = policy.defaults().settings().filters();
+        return settings("", name, own, new ArrayList<>())
+                .map(settings -> settings.filters().stream()
+                        .anyMatch(filter -> !common.contains(filter)
+                                && (filter.protection() != FilterSpec.Protection.NONE
+                                        || !filter.replacedHeaders().isEmpty())))
+                .orElse(true);
+    }
+
     /** The routes that an application may have. */
     private RouteSet routes(String source, ApplicationProtocol protocol, Request request, List<String> refusals) {
         int asked = request.listenPort() == null ? defaultPort(protocol) : request.listenPort();

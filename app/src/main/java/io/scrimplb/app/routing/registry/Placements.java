@@ -35,9 +35,6 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         long number = inquiry.number();
         Application wanted = inquiry.application();
         String name = intake.name(wanted, facts);
-        if (inquiry.question() == Inquiry.Question.REMOVING) {
-            return tried(member, facts, inquiry);
-        }
         Offer offer = intake.examine(member.handle, wanted, facts);
         RouteSet routes = offer.routes();
         RegisteredApplication known = applications.applications().get(name);
@@ -73,7 +70,7 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                     .filter(routes.hosts()::contains)
                     .ifPresent(host -> obstacles.add(host + " is the domain of the console; choose another one"));
             if (obstacles.isEmpty() && inquiry.question() == Inquiry.Question.ADDING) {
-                return tried(member, facts, inquiry);
+                return placement(number, tried(member, facts, inquiry, List.of()));
             }
             return new Placement(
                     number, obstacles.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), obstacles);
@@ -103,7 +100,23 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                 number, Placement.State.SERVED, each(routes, (host, path) -> url(routes, host, path)), notes);
     }
 
-    private Placement tried(RegisteredMember member, MemberFacts facts, Inquiry inquiry) {
+    /** @param removals as {@link Registry#removals} */
+    Placement ofRemoval(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
+        if (!inquiry.application().isClosed()) {
+            return placement(inquiry.number(), tried(member, facts, inquiry, removals));
+        }
+        List<String> lines = new ArrayList<>();
+        for (ClosedPath entry : removals) {
+            lines.add("the paths of " + entry.name() + " are no longer closed, so other applications get their requests");
+            if (applications.closed().hasUnreadableDefinition(entry)) {
+                lines.add("its definition still cannot be used, and will close them again: correct it or delete it");
+            }
+        }
+        Effects effects = removals.isEmpty() ? Effects.NONE : tried(member, facts, inquiry, removals);
+        return placement(inquiry.number(), effects.and(new Effects(lines, List.of(), false)));
+    }
+
+    private Effects tried(RegisteredMember member, MemberFacts facts, Inquiry inquiry, List<ClosedPath> removals) {
         Effects effects = Effects.NONE;
         if (facts.claims().isOperator()) {
             String name = inquiry.application().name();
@@ -114,10 +127,17 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                 offered.add(inquiry.application());
             }
             var next = new Announcement(now.revision() + 1, now.advertiseAddress(), offered, false, now.tunnel(), true);
-            effects = trials.get().effectsOf(Set.of(name), trial -> trial.announced(member.member, next, facts));
+            effects = trials.get().effectsOf(Set.of(name), trial -> {
+                trial.announced(member.member, next, facts);
+                trial.mergeClosedPaths(removals);
+            });
         }
+        return effects;
+    }
+
+    private static Placement placement(long number, Effects effects) {
         Placement.State state = effects.needsConfirmation() ? Placement.State.TO_CONFIRM : Placement.State.FREE;
-        return new Placement(inquiry.number(), state, List.of(), effects.others(), effects.takesAway());
+        return new Placement(number, state, List.of(), effects.others(), effects.takesAway());
     }
 
     /** Many servers may announce at the same time, so only one that comes near another application is tried. */

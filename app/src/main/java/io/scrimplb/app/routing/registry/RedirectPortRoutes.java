@@ -183,8 +183,8 @@ final class RedirectPortRoutes {
                 .flatMap(List::stream)
                 .filter(route -> applications.containsKey(route.upstream()))
                 .forEach(route -> setOf(hostsByApplication, route.upstream()).add(route.host()));
-        assignment
-                .passthroughs()
+        assignment.passthroughs().stream()
+                .filter(one -> applications.containsKey(one.upstream()))
                 .forEach(one -> setOf(hostsByApplication, one.upstream()).add(one.host()));
         Map<String, Set<String>> owners = new HashMap<>();
         hostsByApplication.forEach((name, hosts) -> {

@@ -159,12 +159,12 @@ final class RegisteredMember {
         return announcement != null && !announcement.applications().isEmpty();
     }
 
-    /** What the next run of this process should know of it; empty without applications. */
+    /** What the next run of this process should know of it; empty without applications, and for this process itself. */
     Optional<SavedBackend> saved() {
-        return hasApplications() && announcement != null && facts != null
+        return !self && hasApplications() && announcement != null && facts != null
                 ? Optional.of(new SavedBackend(
                         new Member(
-                                member.id(), member.name(), self ? Role.LOAD_BALANCER : Role.BACKEND, member.address()),
+                                member.id(), member.name(), Role.BACKEND, member.address()),
                         announcement,
                         facts,
                         lastSeen))

@@ -6,6 +6,7 @@ import io.scrimplb.app.process.Difference;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.routing.rollout.Rollouts;
 import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.ClusterView;
 import io.scrimplb.membership.Inquiry;
@@ -35,6 +36,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Knows the members of the cluster and their applications, and derives the desired state of the proxy. Never blocks. Not
@@ -235,12 +237,97 @@ public final class Registry {
      */
     public Optional<Placement> placement(Member member, Inquiry inquiry, Predicate<ListenPort> isOpen) {
         RegisteredMember known = members.present(member.id());
-        MemberFacts facts = known == null ? null : known.self ? OWN : known.facts;
+        MemberFacts facts = factsOf(known);
         if (known == null || facts == null) {
             return Optional.empty();
         }
         refresh();
-        return Optional.of(placements().of(known, facts, inquiry, isOpen));
+        return Optional.of(
+                inquiry.question() == Inquiry.Question.REMOVING
+                        ? placements().ofRemoval(known, facts, inquiry, removals(member, inquiry.application()).orElseThrow())
+                        : placements().of(known, facts, inquiry, isOpen));
+    }
+
+    private static @Nullable MemberFacts factsOf(@Nullable RegisteredMember known) {
+        return known == null ? null : known.self ? OWN : known.facts;
+    }
+
+    /**
+     * The entries that reopen the paths of an application which a member removes. They take effect with {@link #mergeClosedPaths}.
+     *
+     * @param application as in {@link Inquiry.Question#REOPENING}
+     * @return empty if the member has announced nothing yet
+     */
+    public Optional<List<ClosedPath>> removals(Member member, Application application) {
+        RegisteredMember known = members.present(member.id());
+        MemberFacts facts = factsOf(known);
+        if (known == null || facts == null || (!known.self && !admitted.test(facts))) {
+            return Optional.empty();
+        }
+        Claims rights = OfferIntake.comparable(facts.claims());
+        List<ClosedPath> removals =
+                new ArrayList<>(applications.closed().removals(application.name(), rights, known.handle, clock.instant()));
+        if (!application.isClosed()) {
+            // A member that removes its own endpoint does not speak for the backends that are only away.
+            removals.removeIf(entry -> !entry.rights().equals(rights)
+                    || Optional.ofNullable(applications.applications().get(entry.name()))
+                            .filter(shared -> !shared.retained().isEmpty())
+                            .isPresent());
+        }
+        return Optional.of(removals);
+    }
+
+    /** Takes closed paths of an earlier run, of another load balancer, or of {@link #removals}. Of two entries, the later one counts. */
+    public boolean mergeClosedPaths(List<ClosedPath> entries) {
+        List<ClosedPath> taken = applications.closed().merge(entries, clock.instant());
+        taken.stream()
+                .filter(entry -> entry.removed() && entry.places().isEmpty())
+                .forEach(this::forgetRemoved);
+        stale |= !taken.isEmpty();
+        return !taken.isEmpty();
+    }
+
+    /** Forgets what backends that are away have offered of a removed application, and what is remembered of it. */
+    private void forgetRemoved(ClosedPath entry) {
+        for (RegisteredMember known : members.away()) {
+            Announcement last = known.announcement;
+            MemberFacts facts = known.facts;
+            if (last != null && facts != null) {
+                List<Application> others = last.applications().stream()
+                        .filter(application -> !intake.isAbout(entry, application, facts))
+                        .toList();
+                if (others.size() < last.applications().size()) {
+                    known.announcement = last.via(last.advertiseAddress(), others, last.tunnel());
+                    applications.removeRetained(known.handle, entry.name(), clock.instant());
+                }
+            }
+        }
+        RegisteredApplication application = applications.applications().get(entry.name());
+        if (application != null && application.tenant().equals(entry.rights().tenant())) {
+            applications.forgetIfOnlyRemembered(entry.name(), clock.instant());
+        }
+    }
+
+    /** All entries, for the next run of this process and for the parents in a tree. */
+    public List<ClosedPath> closedPaths() {
+        return applications.closed().all();
+    }
+
+    /** The entries that another load balancer cannot learn from the members that are present. */
+    public List<ClosedPath> closedPathsToShare() {
+        return applications.closed().toShare();
+    }
+
+    /** @param listener runs during a change after which {@link #closedPaths} or {@link #closedPathsToShare} may differ */
+    public void onClosedPathsChanged(Runnable listener) {
+        applications.closed().onChange(listener);
+    }
+
+    /** Replaces the {@linkplain Application#closed routes} of the static backends whose documents cannot be read. */
+    public boolean unreadableStaticApplications(List<Application> closed) {
+        statics.replaceUnreadable(closed, clock.instant());
+        stale = true;
+        return true;
     }
 
     /** What it would do to announce an application without a backend process. Changes nothing. */
@@ -288,7 +375,8 @@ public final class Registry {
     }
 
     /**
-     * Removes what was announced with a credential that no longer counts, and keeps it out from now on. Nothing of it is remembered.
+     * Removes what was announced with a credential that no longer counts, and keeps it out from now on. Only its
+     * {@link ClosedPaths} stay.
      *
      * @param check whether a credential counts. Call this again when its answers have changed
      * @return the endpoints that were removed, unless somebody else offers them too
@@ -401,16 +489,15 @@ public final class Registry {
 
     /**
      * Adds backends that an earlier run of this process knew. Call it before the first view. Their applications are served
-     * until the cluster says otherwise. Those of that run itself are only remembered, so that their paths stay closed.
+     * until the cluster says otherwise.
      */
     public void restore(List<SavedBackend> backends) {
         List<RegisteredMember> restored = backends.stream()
-                .filter(backend -> backend.isOwn() || admitted.test(backend.facts()))
+                .filter(backend -> admitted.test(backend.facts()))
                 .map(backend -> members.restore(backend, clock.instant()))
                 .toList();
         restored.forEach(this::updateOffers);
         retain(restored);
-        members.removeAway(known -> !known.isBackend()).forEach(this::remove);
         stale = true;
     }
 
@@ -639,11 +726,12 @@ public final class Registry {
         if (announcement == null || facts == null) {
             return;
         }
-        intake.replace(known.handle, known.member.address().getAddress(), announcement, facts, clock.instant());
+        boolean away = members.present(known.member.id()) == null;
+        intake.replace(known.handle, known.member.address().getAddress(), announcement, facts, away, clock.instant());
     }
 
     private void updateOffers(LeasedApplication known) {
-        intake.replace(known.id(), known.address(), known.announcement(), known.facts(), clock.instant());
+        intake.replace(known.id(), known.address(), known.announcement(), known.facts(), false, clock.instant());
     }
 
     /** For applications whose settings have changed. One that was left out may fit now. */

@@ -32,6 +32,12 @@ import java.util.stream.Collectors;
  * token for {@code shop.example.com} gets its host beside the operator's wildcard.
  */
 final class RouteAssignment {
+    /** The upstream of all {@link ClosedPaths} for HTTP. No application can have this name. */
+    static final String CLOSED = "scrimp:closed";
+
+    /** The same for TLS that is passed on. */
+    static final String CLOSED_TLS = "scrimp:closed-tls";
+
     private static final List<String> ROOT = List.of("/");
     private static final String JUST_STARTED =
             "this load balancer has just started and first waits for backends with the cluster-secret";
@@ -47,6 +53,9 @@ final class RouteAssignment {
     private final Map<String, Map<String, Loss>> losses = new HashMap<>();
     /** Reasons why members with join tokens do not get a claim; filled on demand. */
     private final Map<ClaimOnHost, Optional<String>> refusals = new HashMap<>();
+
+    /** The first route that is closed for an application, as {@link RouteSet#text}, by application. */
+    private final Map<String, String> closedRoutes = new HashMap<>();
 
     private final Set<String> decryptedForTrusted = new HashSet<>();
     private final SortedMap<Claimant, List<String>> decryptedForLimited = new TreeMap<>();
@@ -144,6 +153,15 @@ final class RouteAssignment {
     /** In the order of ports and hosts. */
     List<PassthroughSpec> passthroughs() {
         return passthroughs;
+    }
+
+    /** One of the routes that are closed for an application; empty if there is none. */
+    Optional<String> closedRoute(String application) {
+        return Optional.ofNullable(closedRoutes.get(application));
+    }
+
+    boolean hasClosedRoutes() {
+        return !closedRoutes.isEmpty();
     }
 
     /** What an application claims and does not get, one line for each reason. */
@@ -341,12 +359,19 @@ final class RouteAssignment {
 
     private void route(String host, RouteClaim claim) {
         String application = claim.claimant().application();
+        boolean closed = claim.claimant().rank().closed();
+        if (closed) {
+            closedRoutes.putIfAbsent(
+                    application,
+                    RouteSet.text(claim.kind(), claim.port(), host, claim.paths().get(0)));
+            application = claim.kind() == RouteSet.Kind.HTTP ? CLOSED : CLOSED_TLS;
+        }
         switch (claim.kind()) {
             case HTTP -> {
                 add(
                         claim.port(),
                         Objects.requireNonNull(earlier.get(claim.port())).route(host, claim.paths(), application));
-                if (claims.port(claim).decrypts()) {
+                if (!closed && claims.port(claim).decrypts()) {
                     certify(host, claim.claimant());
                 }
             }
@@ -402,7 +427,7 @@ final class RouteAssignment {
     }
 
     private Optional<String> findRefusal(String host, RouteClaim claim) {
-        if (limitedWait) {
+        if (limitedWait && !claim.claimant().rank().closed()) {
             return Optional.of(JUST_STARTED);
         }
         if (claim.kind().takesWholePort()) {

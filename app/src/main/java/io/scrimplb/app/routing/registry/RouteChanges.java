@@ -145,15 +145,25 @@ public final class RouteChanges {
                 .isPresent()) {
             lose(host, old.get(), next);
         } else {
-            next.ifPresent(target -> add(gains, called(target) + " is served at ", target.url(), ""));
+            next.filter(target -> !isClosed(target))
+                    .ifPresent(target -> add(gains, called(target) + " is served at ", target.url(), ""));
         }
+    }
+
+    private static boolean isClosed(Target target) {
+        return target.application().equals(RouteAssignment.CLOSED)
+                || target.application().equals(RouteAssignment.CLOSED_TLS);
     }
 
     private void lose(String host, Target old, Optional<Target> next) {
         String loser = called(old);
         boolean taken = !changed.contains(old.application()) && !old.byDefault();
-        if (next.isEmpty()) {
-            add(taken ? toConfirm : losses, loser + " is no longer served at ", old.url(), "");
+        if (next.isEmpty() || isClosed(next.get())) {
+            add(
+                    taken ? toConfirm : losses,
+                    loser + " is no longer served at ",
+                    old.url(),
+                    next.isEmpty() ? "" : ", which stays closed until 'scrimp remove " + loser + "'");
             return;
         }
         Set<String> dropped = kinds(before.get(old.application()), Set.of(host));

@@ -200,6 +200,7 @@ final class RoutingTable {
                 ProblemFinder.openPorts(spec, applications.applications(), handles(RegisteredMember::hasTunnel)));
         findCertificateHosts(assignment, findings, now);
         findUnusedSettings(policy.shared(), findings);
+        findings.addAll(applications.closed().findings(assignment, applications.applications()));
 
         problems = problemFinder.find(assignment, applications.applications(), findings, now);
     }

@@ -10,17 +10,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * A backend as it is saved for the next run of this load balancer.
  *
- * @param member has the role of a load balancer only if it is that run itself
  * @param lastSeen when it was last in the cluster; null if it still is
  */
 public record SavedBackend(
         Member member,
         Announcement announcement,
         MemberFacts facts,
-        @Nullable Instant lastSeen) {
-
-    /** Whether these were the load balancer's own applications. */
-    public boolean isOwn() {
-        return member.role() == Role.LOAD_BALANCER;
-    }
-}
+        @Nullable Instant lastSeen) {}

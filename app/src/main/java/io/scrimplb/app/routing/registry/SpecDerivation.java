@@ -13,10 +13,13 @@ import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.CertificateSpec;
 import io.scrimplb.proxy.spec.ChildSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
+import io.scrimplb.proxy.spec.ConnectionSpec;
 import io.scrimplb.proxy.spec.DenySpec;
+import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
@@ -29,6 +32,7 @@ import io.scrimplb.proxy.spec.PassthroughSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
@@ -64,6 +68,17 @@ final class SpecDerivation {
     private static final Optional<HealthCheckSpec> CONNECT = ApplicationDefaults.BUILT_IN
             .with("{\"health\": {}}", refusal -> {})
             .flatMap(settings -> settings.health().check());
+
+    /** The upstreams of {@link ClosedPaths}. */
+    private static final List<UpstreamSpec> CLOSED = List.of(
+            UpstreamSpec.local(
+                    RouteAssignment.CLOSED, new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, "this path is closed\n")),
+            new UpstreamSpec(
+                            RouteAssignment.CLOSED_TLS,
+                            BalancePolicy.ROUND_ROBIN,
+                            List.of(),
+                            ConnectionSpec.of(EndpointProtocol.RAW))
+                    .with(QueueSpec.DEFAULT.withoutWaiting()));
 
     private final RegistryPolicy policy;
     private final OperatorDecisions decisions;
@@ -142,6 +157,9 @@ final class SpecDerivation {
             new AuthBinding(policy, applications, findings).bind(upstreams);
         }
         addConsole(upstreams, findings);
+        if (assignment.hasClosedRoutes()) {
+            upstreams.addAll(CLOSED);
+        }
         if (tls.http3() && encryptedListeners(listeners.values()).isEmpty()) {
             findings.add(new ProblemFinder.Finding(
                     new Subject("http3", ""), "is not served, because it needs HTTPS: " + howToGetHttps()));
@@ -226,7 +244,8 @@ final class SpecDerivation {
         for (RouteSpec route : encrypted.isEmpty() ? List.<RouteSpec>of() : spec.routes()) {
             boolean name = !route.host().equals("*")
                     && !route.host().startsWith("[")
-                    && !route.upstream().equals(RouteSpec.NOBODY);
+                    && !route.upstream().equals(RouteSpec.NOBODY)
+                    && !route.upstream().equals(RouteAssignment.CLOSED);
             if (name && encrypted.contains(route.listener())) {
                 hosts.add(route.host());
             }

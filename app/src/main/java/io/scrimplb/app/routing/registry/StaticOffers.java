@@ -1,6 +1,8 @@
 package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.process.Difference;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.Claims;
 import java.time.Instant;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -49,11 +51,33 @@ final class StaticOffers {
         // The refusal of one is only renewed if that one is checked.
         boolean all = table.refusals().containsKey(Offer.STATIC);
         Map<String, Offer> offers = new LinkedHashMap<>();
-        for (StaticApplication application : present) {
-            if (all || names.test(application.name())) {
-                offers.putIfAbsent(application.name(), intake.fromFile(application));
-            }
-        }
+        List<StaticApplication> checked = present.stream()
+                .filter(application -> all || names.test(application.name()))
+                .toList();
+        checked.forEach(application -> offers.putIfAbsent(application.name(), intake.fromFile(application)));
         table.replace(Offer.STATIC, mayBeGone, offers, name -> complete, now);
+        mayBeGone.forEach(name -> table.closed().withdraw(source(name)));
+        for (StaticApplication application : checked) {
+            table.closed().define(source(application.name()), List.of(intake.definition(application)), now);
+        }
+    }
+
+    /** Replaces the routes of the static backends whose documents cannot be read. */
+    void replaceUnreadable(List<Application> closed, Instant now) {
+        List<ClosedPaths.Definition> definitions = closed.stream()
+                .map(one -> new ClosedPaths.Definition(
+                        one.name(),
+                        Claims.UNLIMITED,
+                        new ClosedPath.Place(one.protocol(), one.listenPort(), one.domains(), one.paths(), true),
+                        true,
+                        false,
+                        false))
+                .toList();
+        table.closed().define(Offer.STATIC, definitions, now);
+    }
+
+    /** Each static backend is a source of its own for the {@link ClosedPaths}, because they change one by one. */
+    private static String source(String name) {
+        return Offer.STATIC + '/' + name;
     }
 }

@@ -18,6 +18,7 @@
  *
  * <p>Steps 1 to 4 happen with each announcement, the others once for a whole burst, in {@code RoutingTable}. A backend
  * that left the cluster is <i>away</i>: {@code RetainedOffers} keep its applications served until another one offers them.
+ * {@code ClosedPaths} keep the routes of a protected application from falling to another one after it has gone.
  *
  * <p>This package has no threads and no clock of its own, and its only I/O is to read the addresses of this host. Everything
  * runs on the control thread; everything that is handed out is immutable.

@@ -1,6 +1,7 @@
 package io.scrimplb.app.routing.tree;
 
 import io.scrimplb.app.config.AuthSpec;
+import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.ServedApplication;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.ApplicationOptions;
@@ -128,6 +129,30 @@ public record BranchAnnouncement(List<Application> applications, List<String> pr
             }
         }
         return new BranchAnnouncement(applications, problems);
+    }
+
+    /** The routes that the parents have to keep closed. They cannot tell by themselves, because a child announces no filters. */
+    static List<Application> closed(Member self, List<ClosedPath> entries) {
+        List<Application> closed = new ArrayList<>();
+        for (ClosedPath entry : entries) {
+            Claims tenant = entry.rights().unlimited() ? null : entry.rights();
+            Branch branch = new Branch(List.of(Branch.nameOf(self)), 1, 0, Branch.State.STOPPED, tenant);
+            for (ClosedPath.Place place : entry.places()) {
+                closed.add(new Application(
+                                entry.name(),
+                                place.domains(),
+                                place.paths(),
+                                place.listenPort(),
+                                Application.NO_PORT,
+                                place.protocol(),
+                                null,
+                                0,
+                                ApplicationOptions.NONE,
+                                branch)
+                        .closed(closed.size()));
+            }
+        }
+        return closed;
     }
 
     private static boolean needsClientCertificate(ServedApplication application) {

@@ -16,6 +16,7 @@ import io.scrimplb.app.process.state.SavedState;
 import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.routing.condition.ConditionReports;
 import io.scrimplb.app.routing.condition.DrainTracker;
+import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.app.routing.registry.ServedApplication;
 import io.scrimplb.app.routing.tunnel.OutboundTunnels;
@@ -37,6 +38,7 @@ import java.net.InetAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -106,7 +108,11 @@ public final class Parents implements Feature {
     private @Nullable String address;
 
     /** @param known number of applications in the registry */
-    private record Served(List<ServedApplication> applications, Map<ParentPorts.Key, Integer> ports, int known) {}
+    private record Served(
+            List<ServedApplication> applications,
+            Map<ParentPorts.Key, Integer> ports,
+            int known,
+            List<ClosedPath> closed) {}
 
     /** All that an announcement depends on. */
     private record Inputs(
@@ -205,14 +211,16 @@ public final class Parents implements Feature {
             found = proxy.apply(table.extend(spec, applications, fallback, Instant.now()));
         } while (table.giveUpBusy(found, Instant.now()) && ++tries < BIND_TRIES);
         inForce = spec;
-        served = new Served(applications, table.ports(), registry.applicationCount());
+        served = new Served(applications, table.ports(), registry.applicationCount(), registry.closedPaths());
         return found;
     }
 
     /** Takes changes that leave the spec as it is, such as another path. On the control thread. */
     public void follow() {
         Served before = served;
-        if (before != null && !registry.served().equals(before.applications())) {
+        if (before != null
+                && !(registry.served().equals(before.applications())
+                        && registry.closedPaths().equals(before.closed()))) {
             apply(inForce);
         }
     }
@@ -237,7 +245,9 @@ public final class Parents implements Feature {
         BranchAnnouncement next = BranchAnnouncement.of(
                 self, inputs.served().applications(), inputs.served().ports(), inputs.unfit());
         problems.leftOut(next.problems());
-        if (announced == null || !next.applications().equals(current.applications())) {
+        List<Application> all = new ArrayList<>(next.applications());
+        all.addAll(BranchAnnouncement.closed(self, now.closed()));
+        if (announced == null || !all.equals(current.applications())) {
             // An application that is down or drained here is missing too, but the registry still has it.
             boolean complete = next.applications().stream()
                             .map(Application::name)
@@ -245,7 +255,7 @@ public final class Parents implements Feature {
                             .count()
                     == now.known();
             current = new Announcement(
-                    current.revision() + 1, address, next.applications(), false, config.tunnel(), complete);
+                    current.revision() + 1, address, all, false, config.tunnel(), complete);
             parents.announce(current);
         }
         announced = inputs;

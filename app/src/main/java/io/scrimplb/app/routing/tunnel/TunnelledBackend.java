@@ -162,7 +162,9 @@ final class TunnelledBackend {
         List<Application> applications = address.map(tunnel -> announcement.applications().stream()
                         .map(one -> !one.hasPort() || isDirect(one) ? one : through(tunnel, one))
                         .toList())
-                .orElse(List.of());
+                .orElseGet(() -> announcement.applications().stream()
+                        .filter(Application::isClosed)
+                        .toList());
         if (path.isAnyDirect()) {
             // It keeps its mode, which shows that only this load balancer has proved the address.
             next.announced(

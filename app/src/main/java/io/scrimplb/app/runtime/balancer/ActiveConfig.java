@@ -11,6 +11,7 @@ import io.scrimplb.app.config.SharedConfigReader;
 import io.scrimplb.app.config.StaticBackendConfig;
 import io.scrimplb.app.config.StaticBackendLimit;
 import io.scrimplb.app.config.TlsConfig;
+import io.scrimplb.app.config.UnreadableDefinitions;
 import io.scrimplb.app.config.schema.ConfigProblem;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.feature.Feature;
@@ -27,6 +28,7 @@ import io.scrimplb.app.store.Configuration;
 import io.scrimplb.app.store.ConfigurationRules;
 import io.scrimplb.app.store.DocumentKey;
 import io.scrimplb.app.store.StoreException;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Role;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -215,14 +217,30 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
             problems.add(new Problem("shared configuration", problem + "; that part has no effect", Instant.now()));
         }
         SharedConfig before = documents.config();
+        boolean hadProblems = !documents.problems().isEmpty();
         documents = new Documents(next, read, problems);
         updatePolicy();
+        if (hadProblems || !problems.isEmpty()) {
+            List<Application> closed = unreadableBackends(next, read.config());
+            var unused = control.change(registry -> registry.unreadableStaticApplications(closed));
+        }
         if (!before.staticBackends().equals(read.config().staticBackends())) {
             staticBackends.useSoon(this::servedBackends);
             if (!local.ports().isEmpty()) {
                 updatePolicy();
             }
         }
+    }
+
+    /** The routes that can be made out of the static backends that were left out. */
+    private static List<Application> unreadableBackends(Configuration all, SharedConfig read) {
+        List<Application> closed = new ArrayList<>();
+        all.contents("static-backends").forEach((name, text) -> {
+            if (StaticBackendConfig.find(read.staticBackends(), name) < 0) {
+                UnreadableDefinitions.in(text, false, name).forEach(one -> closed.add(one.toApplication()));
+            }
+        });
+        return closed;
     }
 
     /** Reads the documents that differ between two configurations, on top of an earlier result. */

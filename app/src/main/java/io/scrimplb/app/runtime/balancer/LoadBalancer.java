@@ -62,6 +62,8 @@ import io.scrimplb.app.process.state.ClusterMark;
 import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.process.state.StateDirectory;
 import io.scrimplb.app.routing.AwayBackends;
+import io.scrimplb.app.routing.ClosedPathService;
+import io.scrimplb.app.routing.PlacementAnswers;
 import io.scrimplb.app.routing.SavedBackends;
 import io.scrimplb.app.routing.condition.MemberConditions;
 import io.scrimplb.app.routing.control.ControlLoop;
@@ -266,8 +268,11 @@ public final class LoadBalancer implements RunningRole {
                 Worker.named("rollouts"),
                 System::nanoTime);
         var away = new AwayBackends(control, peers, savedBackends.codec(), Worker.named("away-backends"));
+        var closed = new ClosedPathService(control, registry, peers, roster, files, Worker.named("closed-paths"));
+        var placements = new PlacementAnswers(
+                control, closed, (member, placement) -> cluster.joined().answer(member, placement));
         var routing =
-                new Routing(control, proxy, config, certificates, savedBackends, own::toRestore, leases, cluster, gate);
+                new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
         var delivery = new CertificateDelivery(control, acme::notReady);
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);
@@ -319,8 +324,9 @@ public final class LoadBalancer implements RunningRole {
         // view before the routing, which gets it through the tunnels.
         List<Feature> all =
                 new ArrayList<>(List.of(stateFiles, cluster, credentials, access, config, store, readiness));
-        all.addAll(List.of(local, tunnels, tree, conditions, checks, leases, away, rollouts));
+        all.addAll(List.of(local, tunnels, tree, conditions, checks, leases, away, closed, rollouts));
         all.addAll(own.features());
+        all.add(Feature.onOpen(to -> to.addListener(placements)));
         all.addAll(List.of(bans, rates, Feature.onOpen(to -> to.addResources(BanResources.of(bans)))));
         var records = new Monitoring.Records(requestLogs, events, changes, files, replacing);
         all.addAll(monitoring.features(peers, records, access, conditions, clock));

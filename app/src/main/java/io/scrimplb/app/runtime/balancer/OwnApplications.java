@@ -82,9 +82,6 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     @Override
     public void open(FeatureContext context) {
         context.addListener(this);
-        context.addListener(new PlacementAnswers(
-                control, (member, placement) -> cluster.joined().answer(member, placement)));
-
         context.addResources(ApplicationResources.of(hosted));
     }
 
@@ -108,10 +105,10 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
     @Override
     public void announce(Announcement announcement, Announcement located) {
         Membership joined = cluster.joined();
-        boolean none = announcement.applications().isEmpty();
+        boolean none = announcement.applications().stream().allMatch(Application::isClosed);
         // Without applications, nobody has to wait for a tunnel.
-        joined.announce(none ? announcement.via(null, List.of(), TunnelMode.OFF) : announcement);
-        hadAny = hadAny || !none;
+        joined.announce(none ? announcement.via(null, announcement.applications(), TunnelMode.OFF) : announcement);
+        hadAny = hadAny || !announcement.applications().isEmpty();
         // A load balancer that stops still serves its last clients.
         if (hadAny && !announcement.leaving()) {
             // With auto, the registry knows that these addresses hold only here.
@@ -122,16 +119,6 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
         }
     }
 
-    /**
-     * What the registry should know of the last run. If a file is broken now, that includes the applications of this machine: one that is
-     * missing was not removed, and its path must not fall to another application.
-     */
-    List<SavedBackend> toRestore(List<SavedBackend> saved) {
-        return saved.stream()
-                .filter(one -> !one.isOwn() || !hosted.announcer().hasReadAll())
-                .toList();
-    }
-
     @Override
     public void announced(Member member, Announcement announcement, MemberFacts facts) {
         if (member.role() == Role.BACKEND
@@ -140,7 +127,7 @@ final class OwnApplications implements Announcer.Audience, MembershipEvents, Fea
             ofBackends.put(
                     member.id(),
                     announcement.applications().stream()
-                            .filter(one -> one.branch() == null)
+                            .filter(one -> one.branch() == null && !one.isClosed())
                             .toList());
             leaveToBackends();
         }

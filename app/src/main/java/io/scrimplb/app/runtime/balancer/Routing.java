@@ -31,7 +31,6 @@ final class Routing implements Feature {
     private final ActiveConfig config;
     private final CertificateRegistry certificates;
     private final SavedBackends savedBackends;
-    private final UnaryOperator<List<SavedBackend>> toRestore;
     private final LeaseService leases;
     private final ClusterMembership cluster;
     private final ClientGate gate;
@@ -48,7 +47,6 @@ final class Routing implements Feature {
             ActiveConfig config,
             CertificateRegistry certificates,
             SavedBackends savedBackends,
-            UnaryOperator<List<SavedBackend>> toRestore,
             LeaseService leases,
             ClusterMembership cluster,
             ClientGate gate) {
@@ -57,7 +55,6 @@ final class Routing implements Feature {
         this.config = config;
         this.certificates = certificates;
         this.savedBackends = savedBackends;
-        this.toRestore = toRestore;
         this.leases = leases;
         this.cluster = cluster;
         this.gate = gate;
@@ -83,7 +80,7 @@ final class Routing implements Feature {
         cluster.joined().tunnels().ifPresent(port -> port.accept(proxy.tunnels()::accept));
         lookedUp = config.shared();
         List<StaticApplication> own = config.staticApplications();
-        List<SavedBackend> saved = toRestore.apply(savedBackends.read());
+        List<SavedBackend> saved = savedBackends.read();
         List<LeasedApplication> leased = leases.takeRestored();
         proxy.pauseAccepting();
         gate.shut();

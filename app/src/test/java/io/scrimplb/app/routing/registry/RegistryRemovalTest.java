@@ -137,15 +137,10 @@ class RegistryRemovalTest {
     }
 
     @Test
-    void theOwnApplicationsOfTheLastRunKeepTheirPathsButNeitherServeNorReachOthers() {
+    void theOwnApplicationsAreNotSavedAsABackend() {
         own(cluster.registry, Set.of(), SITE, ADMIN);
-        Registry next = cluster.restarted();
-        next.restore(cluster.registry.backendsToSave());
 
-        assertThat(TestCluster.endpoints(next, "admin")).isEmpty();
-        assertThat(next.spec().routes()).hasSize(2);
-        assertThat(next.awayInUse()).isEmpty();
-        assertThat(next.backendsToSave()).isEmpty();
+        assertThat(cluster.registry.backendsToSave()).isEmpty();
     }
 
     @Test

@@ -41,7 +41,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/local-applications/{name}:
     delete:
-      summary: Remove such an application. 409 if a file or a flag defines it
+      summary: Remove such an application, or reopen the paths that are closed for a name. 409 if a file or a flag defines it
       parameters:
         - {name: name, in: path, required: true, schema: {type: string}, example: wiki}
         - {$ref: "#/components/parameters/DryRun"}

@@ -1,0 +1,98 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Claims;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The places that stay closed whenever an application of one owner does not serve them. Load balancers save and exchange these entries,
+ * and the one with the later stamp counts. Immutable.
+ *
+ * @param name of the application, as in {@link ApplicationNames}
+ * @param rights of its owner
+ * @param places empty once they have been reopened. The entry is then kept, so that an old copy does not close them again
+ * @param stampMillis when the entry was written, in ms since 1970
+ * @param removed whether it was written by {@code scrimp remove}
+ */
+public record ClosedPath(String name, Claims rights, List<Place> places, long stampMillis, boolean removed) {
+    /** So many characters of names, domains, paths and rights count as one more route. */
+    private static final int CHARS_PER_ROUTE = 100;
+
+    /** Of two entries with the same stamp, the one that closes more counts. */
+    static final Comparator<ClosedPath> OLDEST_FIRST = Comparator.comparingLong(ClosedPath::stampMillis)
+            .thenComparingInt(entry -> entry.places().size())
+            .thenComparing(ClosedPath::toString);
+
+    public ClosedPath {
+        places = places.stream()
+                .distinct()
+                .sorted(Comparator.comparing(Place::toString))
+                .toList();
+    }
+
+    /**
+     * The routes of a definition as they were written. Each load balancer checks them against its own policy and the owner's rights, so
+     * they follow the default port, and nobody closes what it could not claim.
+     *
+     * @param protocol one with domains, so not {@code tcp} or {@code udp}
+     * @param listenPort null for the default port
+     * @param domains empty for any host
+     * @param permitted whether they are those of a static backend, which needs no permission
+     */
+    public record Place(
+            ApplicationProtocol protocol,
+            @Nullable Integer listenPort,
+            List<String> domains,
+            List<String> paths,
+            boolean permitted) {
+        public Place {
+            protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
+            domains = domains.stream().sorted().toList();
+            // No other application gets the requests of one that had the root of any host.
+            boolean anyHost = domains.isEmpty();
+            paths = paths.stream()
+                    .filter(path -> !(anyHost && path.equals("/")))
+                    .sorted()
+                    .toList();
+        }
+
+        static Place of(Application application) {
+            return new Place(
+                    application.protocol(),
+                    application.listenPort(),
+                    application.domains(),
+                    application.paths(),
+                    false);
+        }
+
+        /** Whether another application could get its requests. */
+        boolean canFallThrough() {
+            return !protocol.takesWholePort() && !paths.isEmpty();
+        }
+
+        boolean covers(Place other) {
+            return Objects.equals(listenPort, other.listenPort)
+                    && domains.isEmpty() == other.domains.isEmpty()
+                    && domains.containsAll(other.domains)
+                    && paths.containsAll(other.paths);
+        }
+    }
+
+    /** What it counts towards the limits: one for each path on each domain, and more for long texts. At least 1. */
+    int routes() {
+        int routes = 0;
+        int chars = name.length() + rights.tenant().length() + rights.ports().toString().length();
+        for (Place place : places) {
+            routes += Math.max(1, place.domains.size()) * place.paths.size();
+            chars += Stream.concat(place.domains.stream(), place.paths.stream())
+                    .mapToInt(String::length)
+                    .sum();
+        }
+        return Math.max(1, routes) + chars / CHARS_PER_ROUTE;
+    }
+}

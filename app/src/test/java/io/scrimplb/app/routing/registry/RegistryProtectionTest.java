@@ -1,0 +1,282 @@
+package io.scrimplb.app.routing.registry;
+
+import static io.scrimplb.app.routing.registry.TestCluster.http;
+import static io.scrimplb.app.routing.registry.TestCluster.token;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.membership.Announcement;
+import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
+import io.scrimplb.membership.ApplicationProtocol;
+import io.scrimplb.membership.Claims;
+import io.scrimplb.membership.MemberFacts;
+import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.spec.PassthroughSpec;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** The routes of a protected application stay closed, however it disappears, until its owner reopens them. */
+class RegistryProtectionTest {
+    private static final String ALLOW = "{\"filters\": [{\"allow\": \"192.0.2.0/24\"}]}";
+    private static final Application SITE = http("site", "a.test");
+    private static final Application ADMIN = application("admin", "a.test", "/admin", ALLOW);
+    private static final String SITE_ROUTE = "8080 a.test / site";
+    private static final String CLOSED_ROUTE = "8080 a.test /admin scrimp:closed";
+
+    private final TestCluster cluster = new TestCluster();
+    private long revision = 100;
+
+    private static Application application(String name, String domain, String path, @Nullable String settings) {
+        return application(name, ApplicationProtocol.HTTP, domain, path, settings);
+    }
+
+    private static Application application(
+            String name, ApplicationProtocol protocol, String domain, String path, @Nullable String settings) {
+        var options = new ApplicationOptions(null, null, null, settings);
+        return new Application(name, List.of(domain), List.of(path), null, 3000, protocol, null, 100, options);
+    }
+
+    /** What is missing was removed on purpose. */
+    private void announce(String member, Claims rights, Application... applications) {
+        cluster.announce(
+                member, rights, new Announcement(++revision, null, List.of(applications), false, TunnelMode.OFF, true));
+    }
+
+    private void passDays() {
+        cluster.pass(Duration.ofDays(2));
+        cluster.pass(Duration.ofDays(2));
+    }
+
+    private void remove(String member, String name) {
+        cluster.registry.mergeClosedPaths(cluster.registry
+                .removals(cluster.member(member), http(name).closed(0))
+                .orElseThrow());
+    }
+
+    @Test
+    void aBackendThatDiesLeavesItsProtectedPathClosedAndTheOthersOpen() {
+        cluster.backend("web", SITE).backend("other", ADMIN, application("wiki", "a.test", "/wiki", null));
+
+        cluster.die("other");
+        assertThat(cluster.problems()).singleElement().asString().contains("scrimp remove admin");
+        passDays();
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+        assertThat(cluster.problems()).singleElement().asString().contains("scrimp remove admin");
+    }
+
+    @Test
+    void aRevokedTenantLeavesItsHostClosedToTheWildcardAndToWiderTokens() {
+        Claims shop = token("shop.a.test");
+        cluster.backend("web", http("all", "*.a.test"))
+                .limited("tenant", shop, application("shop", "shop.a.test", "/", ALLOW));
+
+        var unused = cluster.registry.admitOnly(facts -> !facts.claims().equals(shop));
+        cluster.limited("wide", token("*.a.test"), http("shop", "shop.a.test"));
+
+        assertThat(cluster.routes()).containsExactly("8080 *.a.test / all", "8080 shop.a.test / scrimp:closed");
+    }
+
+    @Test
+    void anEndedLeaseAndADeletedStaticBackendLeaveTheirPathsClosed() {
+        InetAddress host = TestCluster.address("10.0.0.77");
+        cluster.registry.leased(
+                new LeasedApplication("admin@x", host, ADMIN, new MemberFacts(Claims.UNLIMITED, Optional.of(host))));
+        cluster.registry.staticApplications(List.of(new StaticApplication(
+                "wiki",
+                List.of(new InetSocketAddress(host, 80)),
+                null,
+                ApplicationProtocol.HTTP,
+                List.of("b.test"),
+                List.of("/"),
+                null,
+                100,
+                ADMIN.options())));
+
+        cluster.registry.leaseEnded("admin@x", false);
+        cluster.registry.staticApplications(List.of());
+        passDays();
+
+        assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE, "8080 b.test / scrimp:closed");
+    }
+
+    @Test
+    void aProtectedTlsHostDoesNotFallToAWildcard() {
+        Application all = application("all", ApplicationProtocol.TLS, "*.a.test", "/", null);
+        cluster.backend("web", all, application("db", ApplicationProtocol.TLS, "db.a.test", "/", ALLOW));
+
+        announce("web", Claims.UNLIMITED, all);
+
+        assertThat(cluster.registry.spec().tls().passthroughs())
+                .extracting(PassthroughSpec::upstream)
+                .containsExactly("all", RouteAssignment.CLOSED_TLS);
+    }
+
+    @Test
+    void protectionThatTheOperatorAddsCountsToo() {
+        cluster.backend("web", SITE, application("admin", "a.test", "/admin", null));
+        cluster.decide("applications", "admin", ALLOW);
+
+        announce("web", Claims.UNLIMITED, SITE);
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @Test
+    void aFilterThatAllApplicationsHaveClosesNothing() {
+        cluster.decide("defaults", "applications", ALLOW);
+        cluster.backend("web", SITE, application("admin", "a.test", "/admin", null));
+
+        announce("web", Claims.UNLIMITED, SITE);
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE);
+    }
+
+    @Test
+    void aNewDefinitionOfTheOwnerReopensThePathByItsNameOrByItsRoute() {
+        for (Application next : List.of(
+                application("admin", "b.test", "/", null), application("renamed", "a.test", "/admin", null))) {
+            cluster.joinBackends("web");
+            announce("web", Claims.UNLIMITED, SITE, ADMIN);
+            announce("web", Claims.UNLIMITED, SITE);
+            assertThat(cluster.routes()).contains(CLOSED_ROUTE);
+
+            announce("web", Claims.UNLIMITED, SITE, next);
+            announce("web", Claims.UNLIMITED, SITE);
+
+            assertThat(cluster.routes()).containsExactly(SITE_ROUTE);
+        }
+    }
+
+    @Test
+    void aDefinitionThatIsRefusedReopensNothing() {
+        cluster.backend("web", SITE, ADMIN);
+
+        announce("web", Claims.UNLIMITED, SITE, TestCluster.httpAt(7, "admin", "a.test"));
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @Test
+    void anUnreadableDefinitionTakesNoRouteFromAnApplicationThatIsServed() {
+        cluster.backend("web", http("first", "a.test").closed(0), ADMIN.closed(1), SITE);
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @Test
+    void aTenantNeitherClosesWhatItCouldNotClaimNorReopensThePathOfTheOperator() {
+        cluster.backend("web", SITE, ADMIN);
+        announce("web", Claims.UNLIMITED, SITE);
+
+        cluster.limited(
+                "tenant",
+                token("*.test"),
+                application("admin", "a.test", "/admin", null),
+                application("inside", "a.test", "/shop", ALLOW).closed(0),
+                application("outside", "b.example", "/", ALLOW).closed(1));
+        remove("tenant", "admin");
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @Test
+    void aTenantReopensItsOwnPathByTheNameThatItKnows() {
+        Claims rights = token("a.test");
+        cluster.limited("tenant", rights, SITE, ADMIN);
+        announce("tenant", rights, SITE);
+        assertThat(cluster.problems()).singleElement().asString().contains("scrimp remove admin@a.test");
+
+        remove("tenant", "admin");
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE);
+    }
+
+    @Test
+    void aRemovalAlsoEndsWhatIsRememberedOfABackendThatIsAwayButNotWhatAnotherOneServes() {
+        cluster.backend("web", SITE).backend("one", ADMIN).backend("two", ADMIN);
+        cluster.die("one");
+        assertThat(cluster.registry.removals(cluster.member("lb"), ADMIN.closed(0)))
+                .contains(List.of());
+
+        cluster.die("two");
+        remove("lb", "admin");
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE);
+        Registry next = cluster.restarted();
+        next.restore(cluster.registry.backendsToSave());
+        assertThat(next.spec().routes()).hasSize(1);
+    }
+
+    @Test
+    void thePathOfATenantIsClosedWhileTenantsWaitAfterAStart() {
+        cluster.limited("tenant", token("a.test"), ADMIN);
+        Registry next = cluster.restarted();
+
+        next.mergeClosedPaths(cluster.registry.closedPaths());
+        next.view(cluster.currentView());
+
+        assertThat(next.spec().routes())
+                .singleElement()
+                .satisfies(route -> assertThat(route.upstream()).isEqualTo(RouteAssignment.CLOSED));
+    }
+
+    private void flood(String member, Claims rights, String domain, int applications) {
+        cluster.joinBackends(member);
+        for (int first = 0; first < applications; first += 100) {
+            announce(
+                    member,
+                    rights,
+                    IntStream.range(first, first + 100)
+                            .mapToObj(i -> application("a" + i, "h" + i + "." + domain, "/", ALLOW))
+                            .toArray(Application[]::new));
+        }
+    }
+
+    private long closedRoutes(String domain) {
+        return cluster.registry.closedPaths().stream()
+                .flatMap(entry -> entry.places().stream())
+                .filter(place -> place.domains().get(0).endsWith(domain))
+                .count();
+    }
+
+    @Test
+    void aTenantAtItsLimitIsReportedAndNothingIsReopened() {
+        cluster.limited("honest", token("a.test"), ADMIN);
+        announce("honest", token("a.test"));
+
+        flood("flood", token("*.b.test"), "b.test", ClosedPaths.MAX_ROUTES_PER_TENANT + 200);
+
+        assertThat(closedRoutes("b.test")).isEqualTo(ClosedPaths.MAX_ROUTES_PER_TENANT);
+        assertThat(cluster.routes()).contains(CLOSED_ROUTE, "8080 h0.b.test / scrimp:closed");
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("limit of closed paths"));
+    }
+
+    @Test
+    void allTenantsTogetherLeaveTheOperatorItsOwnLimit() {
+        for (int i = 0; i < 11; i++) {
+            flood("t" + i, token("*.t" + i + ".test"), "t" + i + ".test", ClosedPaths.MAX_ROUTES_PER_TENANT);
+        }
+        flood("web", Claims.UNLIMITED, "example", ClosedPaths.MAX_ROUTES_OF_OPERATOR + 100);
+
+        assertThat(closedRoutes(".test")).isEqualTo(ClosedPaths.MAX_ROUTES_OF_TENANTS);
+        assertThat(closedRoutes("example")).isEqualTo(ClosedPaths.MAX_ROUTES_OF_OPERATOR);
+    }
+
+    @Test
+    void onlyTheLatestReopenedEntriesAreKept() {
+        cluster.registry.mergeClosedPaths(IntStream.range(0, ClosedPaths.MAX_REOPENED + 10)
+                .mapToObj(i -> new ClosedPath("a" + i, Claims.UNLIMITED, List.of(), i, true))
+                .toList());
+
+        assertThat(cluster.registry.closedPaths())
+                .hasSize(ClosedPaths.MAX_REOPENED)
+                .allMatch(entry -> entry.stampMillis() >= 10);
+    }
+}
