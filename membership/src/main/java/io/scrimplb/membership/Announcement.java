@@ -72,7 +72,8 @@ public record Announcement(
 
     /** The same with further applications, after its own. */
     public Announcement plus(List<Application> more) {
-        List<Application> all = Stream.concat(applications.stream(), more.stream()).toList();
+        List<Application> all =
+                Stream.concat(applications.stream(), more.stream()).toList();
         return new Announcement(revision, advertiseAddress, all, leaving, tunnel, complete, programVersion);
     }
 

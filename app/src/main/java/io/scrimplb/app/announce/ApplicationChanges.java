@@ -271,7 +271,15 @@ public final class ApplicationChanges implements MembershipEvents {
 
     private static Application onlyName(String name) {
         return new Application(
-                        name, List.of(), List.of("/"), null, 1, ApplicationProtocol.HTTP, null, 0, ApplicationOptions.NONE)
+                        name,
+                        List.of(),
+                        List.of("/"),
+                        null,
+                        1,
+                        ApplicationProtocol.HTTP,
+                        null,
+                        0,
+                        ApplicationOptions.NONE)
                 .closed(0);
     }
 

@@ -65,7 +65,10 @@ public record ApplicationConfig(
 
     /** Only its name and routes, for a definition that cannot be used; see {@link Application#closed}. */
     public ApplicationConfig closed() {
-        return at(Application.NO_PORT, Optional.empty(), Optional.ofNullable(toApplication().closed(0).endpoint()));
+        return at(
+                Application.NO_PORT,
+                Optional.empty(),
+                Optional.ofNullable(toApplication().closed(0).endpoint()));
     }
 
     /** The same application at another place. */

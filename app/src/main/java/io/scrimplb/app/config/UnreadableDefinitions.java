@@ -30,9 +30,10 @@ import java.util.stream.Stream;
  * without a recognisable domain or path closes nothing.
  */
 public final class UnreadableDefinitions {
-    private static final Pattern TOKEN = Pattern.compile("(?<comment>(?<!\\S)(?:(?:#|//)[^\\n]*+|/\\*[ *](?s:.*?)(?:\\*/|\\z)))"
-            + "|(?<key>[A-Za-z][\\w-]*+)[\"']?[ \\t]*+[:=](?!//)"
-            + "|[\\n,\\[\\]{}]|[^\\s\"',\\[\\]{}]++");
+    private static final Pattern TOKEN =
+            Pattern.compile("(?<comment>(?<!\\S)(?:(?:#|//)[^\\n]*+|/\\*[ *](?s:.*?)(?:\\*/|\\z)))"
+                    + "|(?<key>[A-Za-z][\\w-]*+)[\"']?[ \\t]*+[:=](?!//)"
+                    + "|[\\n,\\[\\]{}]|[^\\s\"',\\[\\]{}]++");
 
     private static final int MAX_DEPTH = 50;
     private static final String NAME = "name";

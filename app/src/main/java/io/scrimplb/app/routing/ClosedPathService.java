@@ -256,7 +256,10 @@ public final class ClosedPathService implements Feature {
             entries.add(new ClosedPath(
                     root.required("name").asText(),
                     ClaimsJson.read(root.get("rights")).orElseThrow(),
-                    root.required("places").valueStream().map(ClosedPathService::place).toList(),
+                    root.required("places")
+                            .valueStream()
+                            .map(ClosedPathService::place)
+                            .toList(),
                     root.required("stamp").asLong(),
                     root.path("removed").asBoolean()));
         }

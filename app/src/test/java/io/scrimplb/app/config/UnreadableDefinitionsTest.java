@@ -63,7 +63,9 @@ class UnreadableDefinitionsTest {
                         "[{'name': 'admin', 'domains': 'a.test', 'paths': '/admin'} {'domains': 'b.test', 'listen-port': 8443",
                         false))
                 .isEqualTo(both);
-        assertThat(read("- name: admin\n  domains:\n  - a.test\n  paths: /admin\n- domains: b.test\n  listen-port: 8443", true))
+        assertThat(read(
+                        "- name: admin\n  domains:\n  - a.test\n  paths: /admin\n- domains: b.test\n  listen-port: 8443",
+                        true))
                 .isEqualTo(both);
     }
 
@@ -76,7 +78,14 @@ class UnreadableDefinitionsTest {
     @Test
     void findsTheRoutesInMisspeltLabels() {
         Map<String, String> labels = Map.of(
-                "domian", "a.test,b..test", "paths[0]", "/admin", "filters.0.unless.paths", "/api", "health.path", "/up");
+                "domian",
+                "a.test,b..test",
+                "paths[0]",
+                "/admin",
+                "filters.0.unless.paths",
+                "/api",
+                "health.path",
+                "/up");
 
         assertThat(text(UnreadableDefinitions.inLabels(labels, "admin"))).isEqualTo(ADMIN);
     }
@@ -90,7 +99,9 @@ class UnreadableDefinitionsTest {
                     .mapToObj(i -> words[i] + (random.nextBoolean() ? " " : ""))
                     .collect(Collectors.joining());
             for (ApplicationConfig found : UnreadableDefinitions.in(text, random.nextBoolean(), "a file")) {
-                assertThat(ApplicationRules.broken(found.toApplication())).as(text).isEmpty();
+                assertThat(ApplicationRules.broken(found.toApplication()))
+                        .as(text)
+                        .isEmpty();
             }
         }
     }

@@ -20,7 +20,8 @@ import java.util.stream.IntStream;
  *     does not come back
  * @param liftedMillis when the latest unban was decided; 0 if none is known
  */
-public record Ban(Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds, long liftedMillis) {
+public record Ban(
+        Network network, boolean automatic, long stampMillis, long untilSeconds, long keepSeconds, long liftedMillis) {
     /** The end of a ban that lasts until it is lifted. The largest time that fits into 32 bits. */
     static final long FOR_EVER = 0xffff_ffffL;
 

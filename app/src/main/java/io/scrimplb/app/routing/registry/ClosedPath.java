@@ -86,7 +86,9 @@ public record ClosedPath(String name, Claims rights, List<Place> places, long st
     /** What it counts towards the limits: one for each path on each domain, and more for long texts. At least 1. */
     int routes() {
         int routes = 0;
-        int chars = name.length() + rights.tenant().length() + rights.ports().toString().length();
+        int chars = name.length()
+                + rights.tenant().length()
+                + rights.ports().toString().length();
         for (Place place : places) {
             routes += Math.max(1, place.domains.size()) * place.paths.size();
             chars += Stream.concat(place.domains.stream(), place.paths.stream())

@@ -272,7 +272,8 @@ final class ClosedPaths {
     }
 
     private long nextStamp(Key key, Instant now) {
-        return Math.max(now.toEpochMilli(), find(key).map(ClosedPath::stampMillis).orElse(0L) + 1);
+        return Math.max(
+                now.toEpochMilli(), find(key).map(ClosedPath::stampMillis).orElse(0L) + 1);
     }
 
     private void close(Key key, Place place, Instant now) {
@@ -297,7 +298,8 @@ final class ClosedPaths {
         before.ifPresent(old -> count(old, -1));
         count(entry, 1);
         while (reopenedRoutes > MAX_REOPENED) {
-            count(all().stream()
+            count(
+                    all().stream()
                             .filter(known -> known.places().isEmpty())
                             .min(ClosedPath.OLDEST_FIRST)
                             .orElseThrow(),
@@ -369,7 +371,8 @@ final class ClosedPaths {
                     .closedRoute(name)
                     .or(() -> Optional.ofNullable(applications.get(name))
                             .filter(RegisteredApplication::isOnlyRemembered)
-                            .flatMap(application -> application.routes().stream().findFirst()));
+                            .flatMap(
+                                    application -> application.routes().stream().findFirst()));
             if (route.isPresent()
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {

@@ -107,7 +107,8 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
         }
         List<String> lines = new ArrayList<>();
         for (ClosedPath entry : removals) {
-            lines.add("the paths of " + entry.name() + " are no longer closed, so other applications get their requests");
+            lines.add(
+                    "the paths of " + entry.name() + " are no longer closed, so other applications get their requests");
             if (applications.closed().hasUnreadableDefinition(entry)) {
                 lines.add("its definition still cannot be used, and will close them again: correct it or delete it");
             }

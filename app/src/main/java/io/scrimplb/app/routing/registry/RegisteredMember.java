@@ -163,8 +163,7 @@ final class RegisteredMember {
     Optional<SavedBackend> saved() {
         return !self && hasApplications() && announcement != null && facts != null
                 ? Optional.of(new SavedBackend(
-                        new Member(
-                                member.id(), member.name(), Role.BACKEND, member.address()),
+                        new Member(member.id(), member.name(), Role.BACKEND, member.address()),
                         announcement,
                         facts,
                         lastSeen))

@@ -244,7 +244,12 @@ public final class Registry {
         refresh();
         return Optional.of(
                 inquiry.question() == Inquiry.Question.REMOVING
-                        ? placements().ofRemoval(known, facts, inquiry, removals(member, inquiry.application()).orElseThrow())
+                        ? placements()
+                                .ofRemoval(
+                                        known,
+                                        facts,
+                                        inquiry,
+                                        removals(member, inquiry.application()).orElseThrow())
                         : placements().of(known, facts, inquiry, isOpen));
     }
 
@@ -265,8 +270,8 @@ public final class Registry {
             return Optional.empty();
         }
         Claims rights = OfferIntake.comparable(facts.claims());
-        List<ClosedPath> removals =
-                new ArrayList<>(applications.closed().removals(application.name(), rights, known.handle, clock.instant()));
+        List<ClosedPath> removals = new ArrayList<>(
+                applications.closed().removals(application.name(), rights, known.handle, clock.instant()));
         if (!application.isClosed()) {
             // A member that removes its own endpoint does not speak for the backends that are only away.
             removals.removeIf(entry -> !entry.rights().equals(rights)

@@ -363,7 +363,8 @@ final class RouteAssignment {
         if (closed) {
             closedRoutes.putIfAbsent(
                     application,
-                    RouteSet.text(claim.kind(), claim.port(), host, claim.paths().get(0)));
+                    RouteSet.text(
+                            claim.kind(), claim.port(), host, claim.paths().get(0)));
             application = claim.kind() == RouteSet.Kind.HTTP ? CLOSED : CLOSED_TLS;
         }
         switch (claim.kind()) {

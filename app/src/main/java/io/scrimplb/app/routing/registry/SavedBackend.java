@@ -3,7 +3,6 @@ package io.scrimplb.app.routing.registry;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.MemberFacts;
-import io.scrimplb.membership.Role;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 

@@ -254,8 +254,7 @@ public final class Parents implements Feature {
                             .distinct()
                             .count()
                     == now.known();
-            current = new Announcement(
-                    current.revision() + 1, address, all, false, config.tunnel(), complete);
+            current = new Announcement(current.revision() + 1, address, all, false, config.tunnel(), complete);
             parents.announce(current);
         }
         announced = inputs;

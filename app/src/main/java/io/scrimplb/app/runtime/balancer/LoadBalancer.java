@@ -271,8 +271,7 @@ public final class LoadBalancer implements RunningRole {
         var closed = new ClosedPathService(control, registry, peers, roster, files, Worker.named("closed-paths"));
         var placements = new PlacementAnswers(
                 control, closed, (member, placement) -> cluster.joined().answer(member, placement));
-        var routing =
-                new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
+        var routing = new Routing(control, proxy, config, certificates, savedBackends, leases, cluster, gate);
         var delivery = new CertificateDelivery(control, acme::notReady);
         certificates.listen(delivery::deliver);
         this.readiness = routing.readiness(delivery::notReady, context::notReady);

@@ -22,7 +22,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import java.util.function.UnaryOperator;
 
 /** Runs the control loop, which opens the ports for clients, and says what keeps it from serving them. Thread-safe. */
 final class Routing implements Feature {

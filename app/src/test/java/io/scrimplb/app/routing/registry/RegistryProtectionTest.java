@@ -140,8 +140,8 @@ class RegistryProtectionTest {
 
     @Test
     void aNewDefinitionOfTheOwnerReopensThePathByItsNameOrByItsRoute() {
-        for (Application next : List.of(
-                application("admin", "b.test", "/", null), application("renamed", "a.test", "/admin", null))) {
+        for (Application next :
+                List.of(application("admin", "b.test", "/", null), application("renamed", "a.test", "/admin", null))) {
             cluster.joinBackends("web");
             announce("web", Claims.UNLIMITED, SITE, ADMIN);
             announce("web", Claims.UNLIMITED, SITE);
