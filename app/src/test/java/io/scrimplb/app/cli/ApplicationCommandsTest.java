@@ -309,7 +309,7 @@ class ApplicationCommandsTest {
                 .startsWith("0 ");
         assertThat(get("/pages/")).isEqualTo("page");
         Path admin = Files.writeString(
-                apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin}");
+                apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin, filters: [{allow: 127.0.0.1}]}");
         await().until(() -> get("/admin").equals("wiki")
                 && balancer.status().registry().applications().size() == 3);
 
@@ -319,10 +319,7 @@ class ApplicationCommandsTest {
         Files.deleteIfExists(directory.resolve("state/cluster/application-files.json"));
         startBalancer();
 
-        assertThat(balancer.status().registry().applications())
-                .anyMatch(one -> one.name().equals("admin")
-                        && one.endpoints().isEmpty()
-                        && !one.routes().isEmpty());
+        assertThat(get("/admin")).isEqualTo("this path is closed\n");
         assertThat(scrimp("reload")).startsWith("3 ").contains("admin.scrimp.yaml");
     }
 

@@ -164,6 +164,6 @@ final class ContainerTableTest {
     @Test
     void aWrongNameOpensNoPathEither() {
         run("admin", DOMAIN, ADMIN, ALLOW, "scrimp.name=my admin");
-        assertThat(after(Duration.ZERO)).containsExactly("my_admin?");
+        assertThat(after(Duration.ZERO)).containsExactly("my_admin closed");
     }
 }

@@ -50,7 +50,7 @@ record Claimant(Rank rank, long sequence, String application, Claims rights) imp
 
         /** Whether a claim keeps its position in time when it changes to the other rank. */
         boolean isLike(Rank other) {
-            return this == other || (limited() && other.limited());
+            return this == other || (limited() && other.limited() && !closed() && !other.closed());
         }
 
         Rank whenGone() {
