@@ -14,18 +14,30 @@ import org.jspecify.annotations.Nullable;
  *     the error pages; null for none. Nobody in the cluster reads them before the load balancer does, which has to check them
  * @param compatibleWith versions, or ranges of them, beside which the application's version may serve: at most 8, each of 1 to 64
  *     printable characters
+ * @param content the directory or Unix socket that the member serves at the application's port; null if the application listens itself
  */
 public record ApplicationOptions(
         @Nullable BackendTls backendTls,
         @Nullable ProxyProtocol proxyProtocol,
         @Nullable Hsts hsts,
         @Nullable String settings,
-        List<String> compatibleWith) {
+        List<String> compatibleWith,
+        @Nullable Content content) {
     /** All defaults. */
     public static final ApplicationOptions NONE = new ApplicationOptions(null, null, null);
 
     public ApplicationOptions {
         compatibleWith = List.copyOf(compatibleWith);
+    }
+
+    /** Options of an application that listens itself. */
+    public ApplicationOptions(
+            @Nullable BackendTls backendTls,
+            @Nullable ProxyProtocol proxyProtocol,
+            @Nullable Hsts hsts,
+            @Nullable String settings,
+            List<String> compatibleWith) {
+        this(backendTls, proxyProtocol, hsts, settings, compatibleWith, null);
     }
 
     /** Options without further compatible versions. */
@@ -41,6 +53,25 @@ public record ApplicationOptions(
     public ApplicationOptions(
             @Nullable BackendTls backendTls, @Nullable ProxyProtocol proxyProtocol, @Nullable Hsts hsts) {
         this(backendTls, proxyProtocol, hsts, null);
+    }
+
+    public ApplicationOptions withContent(Content served) {
+        return new ApplicationOptions(backendTls, proxyProtocol, hsts, settings, compatibleWith, served);
+    }
+
+    /**
+     * What load balancers have to know about a directory or Unix socket in order to protect it.
+     *
+     * @param id equal for applications that serve the same directory or socket; does not reveal its path
+     * @param substitutes the names of the index files, and the path of the fallback; at most {@link #MAX_SUBSTITUTES}
+     */
+    public record Content(String id, List<String> substitutes) {
+        /** Each may cost a load balancer one more evaluation of the filters for a request. */
+        public static final int MAX_SUBSTITUTES = 32;
+
+        public Content {
+            substitutes = List.copyOf(substitutes);
+        }
     }
 
     /**

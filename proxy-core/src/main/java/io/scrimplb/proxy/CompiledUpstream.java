@@ -143,7 +143,7 @@ record CompiledUpstream(
             ChildSpec child = spec.child().orElse(null);
             state.health().childReady(child == null || child.ready());
             levelsBelow = Math.max(levelsBelow, child == null ? 0 : child.levels());
-            endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child, spec.name()));
+            endpoints.add(new Endpoint(key, spec.weight(), state, spec.version(), child, spec.name(), spec.content()));
         }
 
         AtomicInteger cursor = before == null ? new AtomicInteger() : before.cursor;

@@ -58,7 +58,7 @@ public record ApplicationConfig(
                 protocol,
                 version.orElse(null),
                 weight,
-                options,
+                local.map(LocalTarget::content).map(options::withContent).orElse(options),
                 null,
                 endpoint.orElse(null));
     }

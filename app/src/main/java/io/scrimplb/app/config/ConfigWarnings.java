@@ -46,7 +46,6 @@ final class ConfigWarnings {
         balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
                 .forEach(backend -> found.checkLogins(
                         balancer, backend, SettingsSchema.OWN_FILTERS, backend.need(ApplicationSchema.DOMAINS)));
-        balancer.need(LoadBalancerSchema.STATIC_BACKENDS).forEach(found::checkRewrites);
         found.checkProxies(
                 balancer.path(LoadBalancerSchema.TRUSTED_PROXIES), LoadBalancerSchema.trustedProxies(balancer));
         if (root.is(ScrimpSchema.ADMIN_TOKEN, AdminConfig::isWeak)) {
@@ -107,12 +106,6 @@ final class ConfigWarnings {
     private void checkApplication(Values application) {
         unused(application, ApplicationSchema.RESOURCES, "nothing is limited by it");
         checkBalance(application, SettingsSchema.OWN);
-        checkRewrites(application);
-    }
-
-    private void checkRewrites(Values application) {
-        RewriteBypasses.of(application)
-                .forEach(line -> warnings.add(application.path(SettingsSchema.OWN_FILTERS) + ": " + line));
     }
 
     private void checkBalance(Values values, List<Key<?>> keys) {

@@ -1,11 +1,15 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.membership.ApplicationOptions;
 import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
 
-/** Where an application is that has no port of its own. The process that reads this setting serves it. It is never announced. */
+/** Where an application is that has no port of its own. The process that reads this setting serves it. Its path is never announced. */
 public sealed interface LocalTarget {
 
     /** As the configuration writes it. */
@@ -13,6 +17,14 @@ public sealed interface LocalTarget {
 
     /** Where it has to be, whatever links say. */
     AllowedDirs allowed();
+
+    /** What load balancers learn about it. */
+    ApplicationOptions.Content content();
+
+    private static String idOf(Path path) {
+        return UUID.nameUUIDFromBytes(path.normalize().toString().getBytes(StandardCharsets.UTF_8))
+                .toString();
+    }
 
     /**
      * A directory with files.
@@ -39,6 +51,12 @@ public sealed interface LocalTarget {
         public String label() {
             return dir.toString();
         }
+
+        @Override
+        public ApplicationOptions.Content content() {
+            return new ApplicationOptions.Content(
+                    idOf(dir), Stream.concat(index.stream(), fallback.stream()).toList());
+        }
     }
 
     /** An application that listens on a Unix socket. */
@@ -46,6 +64,11 @@ public sealed interface LocalTarget {
         @Override
         public String label() {
             return LocalTargetSchema.UNIX + path;
+        }
+
+        @Override
+        public ApplicationOptions.Content content() {
+            return new ApplicationOptions.Content(idOf(path), List.of());
         }
     }
 }

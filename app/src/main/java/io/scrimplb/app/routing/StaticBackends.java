@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing;
 
+import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.config.StaticBackendConfig;
 import io.scrimplb.app.config.schema.HostPort;
 import io.scrimplb.app.process.Difference;
@@ -251,7 +252,10 @@ public final class StaticBackends implements AutoCloseable {
                 backend.paths(),
                 backend.version().orElse(null),
                 backend.weight(),
-                backend.options());
+                backend.local()
+                        .map(LocalTarget::content)
+                        .map(backend.options()::withContent)
+                        .orElse(backend.options()));
     }
 
     private List<InetSocketAddress> resolved(HostPort address) {

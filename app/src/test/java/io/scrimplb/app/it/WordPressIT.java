@@ -16,7 +16,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.stream.Stream;
 import javax.imageio.ImageIO;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -47,16 +46,6 @@ class WordPressIT {
             add_filter('pre_http_request', fn() => new WP_Error('offline', 'offline'));
             add_filter('pre_wp_mail', '__return_true');
             add_filter('pre_option_show_avatars', '__return_zero');
-            """;
-
-    private static final String FPM = """
-            [global]
-            error_log = %1$s/fpm.log
-            [blog]
-            listen = %1$s/fpm.sock
-            pm = static
-            pm.max_children = 3
-            php_admin_value[max_execution_time] = 0
             """;
 
     private static final String APPLICATIONS = """
@@ -101,7 +90,7 @@ class WordPressIT {
 
         assertThat(get("/").status()).as("without php-fpm").isEqualTo(502);
         balancer.awaitLog("application blog cannot reach php-fpm at unix:" + directory);
-        startPhp();
+        PhpFpm.start(rig, directory);
         Waiting.until(
                 "WordPress reaches its database",
                 () -> get("/").header("location").endsWith("/wp-admin/install.php"));
@@ -129,27 +118,6 @@ class WordPressIT {
                 "--innodb-buffer-pool-size=16M",
                 "--innodb-flush-log-at-trx-commit=0",
                 "--debug-no-sync");
-    }
-
-    private void startPhp() throws IOException {
-        String program;
-        // Its name ends with its version.
-        try (Stream<Path> programs = Files.list(Path.of("/usr/sbin"))) {
-            program = programs.map(file -> file.getFileName().toString())
-                    .filter(name -> name.startsWith("php-fpm"))
-                    .findAny()
-                    .orElse("php-fpm");
-        }
-        Path file = Files.writeString(directory.resolve("fpm.conf"), FPM.formatted(directory));
-        rig.installed(
-                program,
-                "php-fpm",
-                directory,
-                Map.of(),
-                "--nodaemonize",
-                "--allow-to-run-as-root",
-                "--fpm-config",
-                file.toString());
     }
 
     private void useInBrowser(Browser browser, String site) throws IOException {
@@ -224,8 +192,7 @@ class WordPressIT {
                 "/wp-config.php%20",
                 "/wp-content/uploads/../../wp-config.php",
                 "/.htaccess")) {
-            // A condition on the suffix cannot see that a directory has an index.php.
-            for (String host : path.endsWith("/") ? List.of("localhost") : List.of("localhost", "filtered.test")) {
+            for (String host : List.of("localhost", "filtered.test")) {
                 Reply reply = RawHttp.ask(port, "GET " + path, "Host: " + host + ":" + port);
                 assertThat(reply.status()).as(host + path).isIn(301, 400, 403, 404);
                 assertThat(reply.body()).as(host + path).doesNotContain("SECRET");

@@ -109,6 +109,13 @@ final class AnnouncementBudget {
             for (String range : application.options().compatibleWith()) {
                 bytes += weight(range);
             }
+            ApplicationOptions.Content content = application.options().content();
+            if (content != null) {
+                bytes += weight(content.id());
+                bytes += content.substitutes().stream()
+                        .mapToLong(AnnouncementBudget::weight)
+                        .sum();
+            }
         }
         return bytes;
     }

@@ -140,7 +140,8 @@ public final class OwnAnnouncement {
                         options.proxyProtocol(),
                         options.hsts(),
                         SettingsSize.withoutPages(Objects.requireNonNull(options.settings())),
-                        options.compatibleWith()),
+                        options.compatibleWith(),
+                        options.content()),
                 application.branch(),
                 application.endpoint());
     }

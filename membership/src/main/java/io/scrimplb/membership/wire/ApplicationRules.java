@@ -134,6 +134,14 @@ public final class ApplicationRules {
             return Optional.of("compatible-with is not up to " + WireLimits.COMPATIBLE_WITH
                     + " texts of 1 to 64 printable characters");
         }
+        ApplicationOptions.Content content = options.content();
+        if (content != null
+                && (mismatch(NAME, content.id())
+                        || content.substitutes().size() > ApplicationOptions.Content.MAX_SUBSTITUTES
+                        || content.substitutes().stream().anyMatch(file -> file.length() > WireLimits.PATH_CHARS))) {
+            return Optional.of("index and fallback are not up to " + ApplicationOptions.Content.MAX_SUBSTITUTES
+                    + " names of at most " + WireLimits.PATH_CHARS + " characters");
+        }
         return Optional.empty();
     }
 

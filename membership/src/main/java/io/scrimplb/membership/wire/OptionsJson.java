@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationOptions.BackendTls;
+import io.scrimplb.membership.ApplicationOptions.Content;
 import io.scrimplb.membership.ApplicationOptions.Hsts;
 import io.scrimplb.membership.ApplicationOptions.ProxyProtocol;
 import java.util.List;
@@ -28,6 +29,8 @@ final class OptionsJson {
     private static final String INCLUDE_SUBDOMAINS = "include-subdomains";
     private static final String SETTINGS = "settings";
     private static final String COMPATIBLE_WITH = "compatible-with";
+    private static final String CONTENT = "content";
+    private static final String SUBSTITUTES = "substitutes";
 
     private OptionsJson() {}
 
@@ -52,6 +55,11 @@ final class OptionsJson {
         if (!options.compatibleWith().isEmpty()) {
             options.compatibleWith().forEach(json.putArray(COMPATIBLE_WITH)::add);
         }
+        Content content = options.content();
+        if (content != null) {
+            json.put(CONTENT, content.id());
+            content.substitutes().forEach(json.putArray(SUBSTITUTES)::add);
+        }
     }
 
     private static void split(@Nullable String text, String field, ObjectNode json) {
@@ -66,6 +74,7 @@ final class OptionsJson {
     static ApplicationOptions read(JsonNode json) throws ApplicationJson.InvalidApplication {
         JsonNode tls = object(json, BACKEND_TLS);
         JsonNode hsts = object(json, HSTS);
+        String content = ApplicationJson.string(json, CONTENT);
         return new ApplicationOptions(
                 tls == null
                         ? null
@@ -76,7 +85,12 @@ final class OptionsJson {
                 proxyProtocol(json),
                 hsts == null ? null : new Hsts(seconds(hsts), flag(hsts, INCLUDE_SUBDOMAINS)),
                 joined(json, SETTINGS, WireLimits.SETTINGS_PIECES),
-                ApplicationJson.strings(json, COMPATIBLE_WITH, List.of(), WireLimits.COMPATIBLE_WITH));
+                ApplicationJson.strings(json, COMPATIBLE_WITH, List.of(), WireLimits.COMPATIBLE_WITH),
+                content == null
+                        ? null
+                        : new Content(
+                                content,
+                                ApplicationJson.strings(json, SUBSTITUTES, List.of(), Content.MAX_SUBSTITUTES)));
     }
 
     private static @Nullable JsonNode object(JsonNode json, String field) throws ApplicationJson.InvalidApplication {

@@ -1,8 +1,11 @@
 package io.scrimplb.proxy.endpoint;
 
 import io.scrimplb.proxy.spec.ChildSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.TunnelAddress;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +19,7 @@ public final class Endpoint {
     private final String version;
     private final String name;
     private final @Nullable ChildSpec child;
+    private final Optional<LocalContent> content;
 
     /** An endpoint without a version. */
     public Endpoint(EndpointKey key, int weight, EndpointState state) {
@@ -28,13 +32,20 @@ public final class Endpoint {
 
     /** @param child what is behind it if it is another load balancer; null for an application */
     public Endpoint(EndpointKey key, int weight, EndpointState state, String version, @Nullable ChildSpec child) {
-        this(key, weight, state, version, child, "");
+        this(key, weight, state, version, child, "", Optional.empty());
     }
 
     /** @param name by which its member tells it from its other endpoints of the upstream; may be empty */
     public Endpoint(
-            EndpointKey key, int weight, EndpointState state, String version, @Nullable ChildSpec child, String name) {
+            EndpointKey key,
+            int weight,
+            EndpointState state,
+            String version,
+            @Nullable ChildSpec child,
+            String name,
+            Optional<LocalContent> content) {
         this.name = name;
+        this.content = content;
         this.child = child;
         this.version = version;
         this.key = key;
@@ -53,6 +64,23 @@ public final class Endpoint {
 
     public InetSocketAddress address() {
         return key.address();
+    }
+
+    /** The directory or Unix socket behind it; empty for an application that listens on the port itself. */
+    public Optional<LocalContent> content() {
+        return content;
+    }
+
+    /** Whether both are on the same host, and have the same port, directory or Unix socket there. */
+    public boolean isSameProgramAs(Endpoint other) {
+        InetAddress host = address().getAddress();
+        InetAddress otherHost = other.address().getAddress();
+        if (!host.equals(otherHost) && !(host.isLoopbackAddress() && otherHost.isLoopbackAddress())) {
+            return false;
+        }
+        return content.isPresent() && other.content.isPresent()
+                ? content.get().id().equals(other.content.get().id())
+                : address().getPort() == other.address().getPort();
     }
 
     /** Share of the requests in proportion to the other endpoints; 0 if it takes no new clients. */

@@ -137,8 +137,9 @@ final class FilterRunner extends ParsedRequest {
         }
         route = waited.route();
         FilterChain chain = waited.chain();
-        boolean passes =
-                passes(rest, chain, waited.next() - 1) && passes(chain, waited.next()) && (route != null || route());
+        boolean passes = passes(rest, chain, waited.next() - 1)
+                && passes(chain, waited.next())
+                && (route == null ? route() : passesDestination(route));
         go(passes, Unpooled.EMPTY_BUFFER);
     }
 
@@ -168,7 +169,27 @@ final class FilterRunner extends ParsedRequest {
             return false;
         }
         FilterChain filters = found.filters();
-        return filters == null || passes(filters, 0);
+        return (filters == null || passes(filters, 0)) && passesDestination(found);
+    }
+
+    /** Begins or continues the {@link DestinationCheck} of a request that has passed the filters of its route. */
+    private boolean passesDestination(Route found) {
+        RequestFacts known = facts();
+        if (known.destination == null) {
+            RouteTable routes =
+                    Objects.requireNonNull(snapshot().routes(stream().listener()));
+            known.destination = DestinationCheck.of(found, routes, this, known.rewritten);
+        }
+        DestinationCheck check = known.destination;
+        if (check == null) {
+            return true;
+        }
+        for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
+            if (!passes(filter, FilterChain.EMPTY, 0)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private boolean passes(FilterChain chain, int from) {

@@ -52,6 +52,10 @@ public final class RequestFacts {
     @Nullable
     RewrittenTarget rewritten;
 
+    /** The protection that remains after the filters of the route; null if there is none, or if the request is not that far. */
+    @Nullable
+    DestinationCheck destination;
+
     /** Limit for the body, set by filters. */
     long maxBodyBytes;
 
@@ -88,7 +92,8 @@ public final class RequestFacts {
         return upgrade.length()
                 + requestEdits.bytes()
                 + responseEdits.bytes()
-                + (rewritten == null ? 0 : rewritten.keptBytes());
+                + (rewritten == null ? 0 : rewritten.keptBytes())
+                + (destination == null ? 0 : destination.keptBytes());
     }
 
     /** Frees those parts when the exchange has ended. */
@@ -100,6 +105,7 @@ public final class RequestFacts {
         responder = null;
         errorPages = null;
         rewritten = null;
+        destination = null;
         upgrade = "";
         requestEdits.clear();
         responseEdits.clear();

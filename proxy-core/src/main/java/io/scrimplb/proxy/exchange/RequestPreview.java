@@ -23,6 +23,7 @@ import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.net.InetAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -97,8 +98,20 @@ public final class RequestPreview extends ParsedRequest {
         route = found;
         if (found == null) {
             reply = router.reply();
-        } else {
-            passes(found.filters(), true);
+        } else if (passes(found.filters(), true)) {
+            passDestination(
+                    DestinationCheck.of(found, Objects.requireNonNull(snapshot.routes(listener)), this, rewritten));
+        }
+    }
+
+    private void passDestination(@Nullable DestinationCheck check) {
+        if (check == null) {
+            return;
+        }
+        for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
+            if (!passes(filter, true, "protects the path to which the request leads")) {
+                return;
+            }
         }
     }
 
@@ -111,10 +124,11 @@ public final class RequestPreview extends ParsedRequest {
         return true;
     }
 
-    private boolean passes(RequestFilter filter, boolean ofRoute) {
+    private boolean passes(RequestFilter filter, boolean ofRoute, String... reasons) {
         requestEdits = HeaderEdits.ofRequest();
         responseEdits = HeaderEdits.ofResponse();
         otherEffects.clear();
+        otherEffects.addAll(List.of(reasons));
         LocalReply own = filter.preview(this);
         Runnable waiting = abandoned;
         if (waiting != null) {

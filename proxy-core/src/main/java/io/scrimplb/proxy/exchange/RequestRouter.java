@@ -2,35 +2,31 @@ package io.scrimplb.proxy.exchange;
 
 import io.scrimplb.proxy.filter.AcmeChallengeFilter;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.http.NormalisedPath;
 import io.scrimplb.proxy.http.RequestHead;
-import io.scrimplb.proxy.routing.AmbiguousPaths;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.upstream.Upstream;
-import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the application for a request. One for each event loop; not thread-safe. */
 final class RequestRouter {
-    private static final byte[] ROOT = {'/'};
-    private static final byte[] CHALLENGES = AcmeChallengeFilter.PATH.getBytes(StandardCharsets.US_ASCII);
-    private static final int WELL_KNOWN_LENGTH = "/.well-known".length();
-
-    private final NormalisedPath path = new NormalisedPath();
-    private final AmbiguousPaths readings = new AmbiguousPaths();
     private LocalReply reply = LocalReply.UNKNOWN_HOST;
 
-    /** @return null if there is none; then {@link #reply} says why */
+    /**
+     * Finds the route. If the route or one of its filters depends on the path, this also {@linkplain RequestHead#normalisePath normalises}
+     * the path in the head.
+     *
+     * @return null if there is none; then {@link #reply} says why
+     */
     @Nullable
     Route find(RequestHead head, ListenerHandle listener, Snapshot snapshot) {
         RouteTable routes = snapshot.routes(listener);
-        // "*" and a target without a path mean the whole server.
-        boolean whole = head.pathEnd == head.pathStart || head.bytes[head.pathStart] == '*';
-        String fault =
-                whole ? path.set(ROOT, 0, 1) : path.set(head.bytes, head.pathStart, head.pathEnd - head.pathStart);
+        boolean plain = RequestPath.isPlain(head.bytes, head.pathStart, head.pathEnd);
+        String fault = plain ? null : RequestPath.fault(head.bytes, head.pathStart, head.pathEnd);
         if (fault != null) {
             reply = LocalReply.badRequest(fault);
             return null;
@@ -40,24 +36,28 @@ final class RequestRouter {
             return null;
         }
         reply = LocalReply.UNKNOWN_HOST;
-        int hostLength = head.hostEnd - head.hostStart;
-        if (!path.isPlain()) {
-            String ambiguity = readings.fault(
-                    head.bytes, head.pathStart, head.pathEnd - head.pathStart, head.hostStart, hostLength, routes);
-            if (ambiguity != null) {
-                reply = LocalReply.ambiguousPath(ambiguity);
-                return null;
-            }
-            if (head.hasSlashesInFront() && routes.isDivided(head.bytes, head.hostStart, hostLength)) {
-                head.mergeSlashesInFront();
-            }
-            // The dot in this path keeps it from being plain.
-            if (path.isWithin(CHALLENGES)) {
-                return applicationOf(matchChallenge(head, hostLength, routes));
-            }
+        Route found = routes.match(head);
+        if (plain) {
+            return applicationOf(found);
         }
-        return applicationOf(
-                routes.match(head.bytes, head.hostStart, hostLength, path.bytes(), path.offset(), path.length()));
+        if (routes.isDivided(head)) {
+            head.normalisePath();
+            return applicationOf(matchAllReadings(head, routes));
+        }
+        if (found != null && found.filters() != null && found.filters().readsPath()) {
+            head.normalisePath();
+        }
+        return applicationOf(found);
+    }
+
+    /** An application that is routed for {@code /public} must not get a path that it may read as {@code /admin}. */
+    private @Nullable Route matchAllReadings(RequestHead head, RouteTable routes) {
+        Route found = match(head, head.path().decoded(), routes);
+        if (head.path().anyReading(reading -> !Objects.equals(match(head, reading, routes), found))) {
+            reply = RequestPath.AMBIGUOUS;
+            return null;
+        }
+        return found;
     }
 
     /** Whether the route of a request is one that a listener which redirects to https serves itself. */
@@ -68,12 +68,14 @@ final class RequestRouter {
 
     /**
      * Whoever answers challenges can get a certificate for the host. So a route for a parent path is not enough: the request needs a
-     * route for exactly the challenge path, or else goes to the route for {@code /}.
+     * route for exactly the challenge path, or else goes to the route for {@code /}. The dot in that path keeps it from being plain.
      */
-    private @Nullable Route matchChallenge(RequestHead head, int hostLength, RouteTable routes) {
-        Route found = routes.match(head.bytes, head.hostStart, hostLength, path.bytes(), path.offset(), path.length());
-        Route above = routes.match(head.bytes, head.hostStart, hostLength, CHALLENGES, 0, WELL_KNOWN_LENGTH);
-        return found != above ? found : routes.match(head.bytes, head.hostStart, hostLength, ROOT, 0, ROOT.length);
+    private static @Nullable Route match(RequestHead head, String path, RouteTable routes) {
+        Route found = routes.match(head, path);
+        return RequestPath.isWithin(path, AcmeChallengeFilter.PATH, false)
+                        && found == routes.match(head, "/.well-known")
+                ? routes.match(head, "/")
+                : found;
     }
 
     private static @Nullable Route applicationOf(@Nullable Route found) {

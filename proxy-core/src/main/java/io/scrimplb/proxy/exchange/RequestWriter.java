@@ -65,7 +65,7 @@ public final class RequestWriter {
         out.put(head.bytes, 0, head.methodEnd + 1);
         RewrittenTarget rewritten = facts.rewritten;
         String host = rewritten == null ? null : rewritten.host();
-        target(head, rewritten == null ? null : rewritten.path(), out);
+        target(head, rewritten, out);
         out.put(VERSION);
         if (host != null) {
             out.put(HOST);
@@ -112,15 +112,16 @@ public final class RequestWriter {
         out.crlf();
     }
 
-    /** @param path replaces the client's; null to keep it */
-    private static void target(RequestHead head, @Nullable String path, HeadBuffer out) {
+    private static void target(RequestHead head, @Nullable RewrittenTarget rewritten, HeadBuffer out) {
+        String path = rewritten == null ? null : rewritten.path();
+        int end = rewritten == null || rewritten.keepsQuery() ? head.targetEnd : head.pathEnd;
         if (path != null) {
             out.put(path.getBytes(StandardCharsets.ISO_8859_1));
-            out.put(head.bytes, head.pathEnd, head.targetEnd);
+            out.put(head.bytes, head.pathEnd, end);
             return;
         }
         if (!head.absoluteTarget) {
-            out.put(head.bytes, head.targetStart, head.targetEnd);
+            out.put(head.bytes, head.targetStart, end);
             return;
         }
         if (head.targetEnd == head.pathStart && head.methodIs("OPTIONS")) {
@@ -131,7 +132,7 @@ public final class RequestWriter {
         if (head.pathEnd == head.pathStart) {
             out.put(SLASH);
         }
-        out.put(head.bytes, head.pathStart, head.targetEnd);
+        out.put(head.bytes, head.pathStart, end);
     }
 
     /** The host that the client asked for. A client of HTTP/1.0 may name none, and gets the address that it connected to. */

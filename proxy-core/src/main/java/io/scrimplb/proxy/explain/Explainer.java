@@ -3,7 +3,6 @@ package io.scrimplb.proxy.explain;
 import io.scrimplb.proxy.exchange.RequestPreview;
 import io.scrimplb.proxy.explain.Explanation.Fate;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.http.NormalisedPath;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.BannedClients;
 import io.scrimplb.proxy.routing.CompiledListener;
@@ -153,7 +152,9 @@ public final class Explainer {
         CompiledListener listener = snapshot.http(open.handle());
         if (listener != null) {
             steps.routes(
-                    listener.routes().list(head.text(head.hostStart, head.hostEnd)), NormalisedPath.of(head), route);
+                    listener.routes().list(head.text(head.hostStart, head.hostEnd)),
+                    head.path().decodedText(),
+                    route);
         }
         if (reply != null) {
             steps.end(reply);

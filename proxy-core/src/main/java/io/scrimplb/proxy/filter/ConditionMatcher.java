@@ -5,16 +5,23 @@ import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.net.InetAddress;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A compiled {@link Condition}. Immutable. */
 final class ConditionMatcher {
+    /** A segment with this end is a script, which gets the rest of the path as an argument. */
+    private static final String SCRIPT = ".php";
+
     private final Condition condition;
     private final List<String> prefixes;
     private final List<String> exactPaths;
@@ -40,14 +47,59 @@ final class ConditionMatcher {
         this.reading = reading;
         this.lenient = reading == Reading.BROAD;
         prefixes = List.copyOf(condition.paths().stream()
-                .map(FilterPath::of)
-                .map(FilterPath::bare)
+                .map(ConditionMatcher::checkedPath)
+                .map(RequestPath::bare)
                 .toList());
-        exactPaths =
-                List.copyOf(condition.exactPaths().stream().map(FilterPath::of).toList());
+        exactPaths = List.copyOf(condition.exactPaths().stream()
+                .map(ConditionMatcher::checkedPath)
+                .toList());
         suffixes = List.copyOf(
-                condition.suffixes().stream().map(FilterPath::bytesOf).toList());
+                condition.suffixes().stream().map(RequestPath::bytesOf).toList());
         clients = condition.clients().isEmpty() ? TrustedNetworks.ALL : TrustedNetworks.parse(condition.clients());
+    }
+
+    private ConditionMatcher(ConditionMatcher model, List<String> prefixes, List<String> exactPaths) {
+        this.condition = model.condition;
+        this.reading = model.reading;
+        this.lenient = model.lenient;
+        this.prefixes = prefixes;
+        this.exactPaths = exactPaths;
+        this.suffixes = model.suffixes;
+        this.clients = model.clients;
+    }
+
+    /**
+     * A path of the configuration in the form of {@link RequestPath#decoded}.
+     *
+     * @throws IllegalArgumentException if it is no valid prefix
+     */
+    static String checkedPath(String configured) {
+        String fault = PathPrefix.fault(configured);
+        if (fault != null) {
+            throw new IllegalArgumentException("the path " + configured + " " + fault);
+        }
+        return RequestPath.bytesOf(configured);
+    }
+
+    /**
+     * The same condition for other paths.
+     *
+     * @param change returns the replacement of a prefix or an exact path, or null to leave it out
+     * @return null if the condition names no paths, or if none is left
+     */
+    @Nullable
+    ConditionMatcher withPaths(Function<String, @Nullable String> change) {
+        List<String> otherPrefixes =
+                prefixes.stream().map(change).filter(Objects::nonNull).toList();
+        List<String> otherPaths = exactPaths.stream()
+                .map(change)
+                .filter(Objects::nonNull)
+                .map(path -> path.isEmpty() ? "/" : path)
+                .toList();
+        boolean lostKey = otherPrefixes.isEmpty() != prefixes.isEmpty() || otherPaths.isEmpty() != exactPaths.isEmpty();
+        return lostKey || (prefixes.isEmpty() && exactPaths.isEmpty())
+                ? null
+                : new ConditionMatcher(this, otherPrefixes, otherPaths);
     }
 
     /**
@@ -60,13 +112,13 @@ final class ConditionMatcher {
     }
 
     /**
-     * The first part of the condition, other than the paths, that a request does not fit.
+     * The first part of the condition, other than the prefixes and exact paths, that a request does not fit.
      *
      * @param trusted whether the request's forwarding headers count
      * @return its key in the configuration; null if all fit
      */
     @Nullable
-    String mismatch(RequestHead head, InetAddress client, boolean trusted) {
+    String mismatch(RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
         if (!condition.domains().isEmpty() && !fitsHost(head.text(head.hostStart, head.hostEnd))) {
             return "domains";
         }
@@ -81,37 +133,78 @@ final class ConditionMatcher {
                 return "headers";
             }
         }
-        return null;
+        return fitsSuffix(path) ? null : "suffixes";
     }
 
-    /** The same for the paths. Only for a path that is not {@link #isUndecided}. */
+    /** The same for the prefixes and exact paths, and one {@linkplain RequestPath#anyReading reading} of a path. */
     @Nullable
-    String mismatch(FilterPath path) {
-        if (!fitsPrefix(path.normalised())) {
+    String mismatch(String path) {
+        if (!fitsPrefix(path)) {
             return "paths";
         }
-        if (!fitsExactly(path.normalised())) {
-            return "exact-paths";
-        }
-        boolean fits = suffixes.isEmpty()
-                || (reading == Reading.NARROW ? path.endsWith(suffixes) : path.hasSuffix(suffixes, lenient));
-        return fits ? null : "suffixes";
+        return fitsExactly(path) ? null : "exact-paths";
+    }
+
+    boolean fitsPath(String path) {
+        return mismatch(path) == null;
     }
 
     boolean readsPath() {
         return condition.readsPath();
     }
 
-    /** Whether it depends on the program that reads the path whether the condition fits. */
-    boolean isUndecided(FilterPath path) {
-        return path.hasDotSegment()
-                || path.isUndecided(prefixes, this::fitsPrefix)
-                || path.isUndecided(exactPaths, this::fitsExactly);
+    /** Whether it names methods, and GET is not among them. */
+    boolean excludesGet() {
+        return !condition.methods().isEmpty() && !condition.methods().contains("GET");
+    }
+
+    /** If programs disagree about a suffix, the filter applies, so that a name such as {@code a.css;v=1} is not refused. */
+    private boolean fitsSuffix(RequestPath path) {
+        if (suffixes.isEmpty()) {
+            return true;
+        }
+        return reading == Reading.NARROW
+                ? !path.anyReading(other -> !resourceHasSuffix(other))
+                : path.anyReading(this::anySegmentHasSuffix);
+    }
+
+    /** The resource is the first script in the path, or else the last segment. */
+    private boolean resourceHasSuffix(String path) {
+        int script = path.toLowerCase(Locale.ROOT).indexOf(SCRIPT + "/");
+        return hasSuffixAt(path, script < 0 ? path.length() : script + SCRIPT.length());
+    }
+
+    private boolean anySegmentHasSuffix(String path) {
+        for (int end = 1; end <= path.length(); end++) {
+            if ((end == path.length() || RequestPath.SEPARATORS.indexOf(path.charAt(end)) >= 0)
+                    && hasSuffixAt(path, lenient ? withoutPadding(path, end) : end)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** Windows ignores dots and blanks at the end of a name. */
+    private static int withoutPadding(String path, int end) {
+        int left = end;
+        while (left > 0 && (path.charAt(left - 1) == '.' || path.charAt(left - 1) <= ' ')) {
+            left--;
+        }
+        return left;
+    }
+
+    private boolean hasSuffixAt(String path, int end) {
+        for (String suffix : suffixes) {
+            if (path.regionMatches(lenient, end - suffix.length(), suffix, 0, suffix.length())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private boolean fitsPrefix(String path) {
         for (String prefix : prefixes) {
-            if (FilterPath.isWithin(path, prefix, lenient)) {
+            if (RequestPath.isWithin(path, prefix, lenient)) {
                 return true;
             }
         }
@@ -129,8 +222,8 @@ final class ConditionMatcher {
 
     /** Many frameworks ignore a slash at the end, and a script also gets the paths below it. */
     private static boolean leadsTo(String path, String exact) {
-        return FilterPath.bare(path).equalsIgnoreCase(FilterPath.bare(exact))
-                || (exact.endsWith(FilterPath.SCRIPT) && FilterPath.isWithin(path, exact, true));
+        return RequestPath.bare(path).equalsIgnoreCase(RequestPath.bare(exact))
+                || (exact.endsWith(SCRIPT) && RequestPath.isWithin(path, exact, true));
     }
 
     /** Whether it fits every request for a host. */

@@ -2,27 +2,48 @@ package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.ConditionalSpec;
-import io.scrimplb.proxy.spec.FilterSpec;
 import java.net.InetAddress;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Applies a filter to the requests that its {@link ConditionalSpec} selects. */
+/**
+ * Applies a filter to the requests that its {@link ConditionalSpec} selects. A filter that protects is also asked about the destination of
+ * a request, which is the path after a rewrite, or the file that answers.
+ */
 final class ConditionalFilter implements RequestFilter {
-    private static final Verdict APPLIES = new Verdict(true, "its condition fits");
-    private static final Verdict UNDECIDED = new Verdict(true, "programs read this path in different ways");
+    /** Refuses a request if programs disagree about whether its path selects the filter. */
+    private static final RequestFilter REFUSAL = request -> RequestPath.AMBIGUOUS;
 
-    private final ConditionMatcher when;
-    private final List<ConditionMatcher> unless;
     private final RequestFilter filter;
     private final boolean readsPath;
+    private final boolean decidesAccess;
 
-    /** @param reason for people; the key of {@code when} that does not fit, or the number of the {@code unless} that does */
-    private record Verdict(boolean applies, Object reason) {
+    private final Verdict applies;
+    private final Verdict undecided = new Verdict(REFUSAL, "programs read this path in different ways");
+    private final Verdict preflight = new Verdict(Preflight.FILTER, "skipped for this OPTIONS request");
+
+    /** The conditions as they are written, for the path that the client sends. */
+    private final Rule written;
+
+    /** The conditions for a destination. The filter applies if any of them selects it. */
+    private final List<Rule> forDestination = new ArrayList<>(1);
+
+    private record Rule(ConditionMatcher when, List<ConditionMatcher> unless) {}
+
+    /**
+     * @param action what to do with the request; null to skip the filter
+     * @param reason for people; if the filter is skipped, the key of {@code when} that does not fit, or the number of the {@code unless}
+     *     that does
+     */
+    private record Verdict(@Nullable RequestFilter action, Object reason) {
         @Override
         public String toString() {
-            return applies
+            return action != null
                     ? reason.toString()
                     : reason instanceof Integer index
                             ? "skipped, because unless[" + index + "] fits"
@@ -30,17 +51,67 @@ final class ConditionalFilter implements RequestFilter {
         }
     }
 
-    ConditionalFilter(ConditionalSpec spec, RequestFilter filter) {
-        this.when = new ConditionMatcher(
-                spec.when(),
-                spec.protection() == FilterSpec.Protection.NONE
-                        ? ConditionMatcher.Reading.LITERAL
-                        : ConditionMatcher.Reading.BROAD);
-        this.unless = spec.unless().stream()
-                .map(one -> new ConditionMatcher(one, ConditionMatcher.Reading.NARROW))
-                .toList();
+    /**
+     * A filter of the same application that replaces a prefix of the path.
+     *
+     * @param ofAllPaths whether it moves the whole application, and not only the paths that a condition selects
+     */
+    record PrefixRewrite(RewriteFilter filter, boolean ofAllPaths) {}
+
+    ConditionalFilter(ConditionalSpec spec, RequestFilter filter, List<PrefixRewrite> rewrites) {
+        boolean protects = spec.protection() != Protection.NONE;
+        this.written = new Rule(
+                new ConditionMatcher(
+                        spec.when(), protects ? ConditionMatcher.Reading.BROAD : ConditionMatcher.Reading.LITERAL),
+                spec.unless().stream()
+                        .map(condition -> new ConditionMatcher(condition, ConditionMatcher.Reading.NARROW))
+                        .toList());
         this.filter = filter;
-        this.readsPath = when.readsPath() || unless.stream().anyMatch(ConditionMatcher::readsPath);
+        this.applies = new Verdict(filter, "its condition fits");
+        this.readsPath = written.when.readsPath() || written.unless.stream().anyMatch(ConditionMatcher::readsPath);
+        this.decidesAccess = spec.filter().protection() == Protection.ACCESS;
+        if (protects) {
+            forDestination.add(new Rule(written.when, exceptionsAfter(rewrites)));
+        }
+        // A header may grant something, so a filter that only sets headers is not extended to further paths.
+        if (spec.filter().protection() != Protection.NONE) {
+            rewrites.forEach(rewrite -> addRuleAfter(rewrite.filter()));
+        }
+    }
+
+    /**
+     * An exception for {@code /sync/api} also covers the destination {@code /api} if the whole application is served under {@code /sync}.
+     * A rewrite of only some paths gets no such treatment, because it could lead from an open path to a protected one.
+     */
+    private List<ConditionMatcher> exceptionsAfter(List<PrefixRewrite> rewrites) {
+        Stream<ConditionMatcher> moved = rewrites.stream()
+                .filter(PrefixRewrite::ofAllPaths)
+                .flatMap(rewrite -> written.unless.stream()
+                        .map(exception -> exception.withPaths(
+                                path -> rewrite.filter().aliases(path).allMatch(exception::fitsPath)
+                                        ? rewrite.filter().replacePrefix(path)
+                                        : null)));
+        return Stream.concat(written.unless.stream(), moved.filter(Objects::nonNull))
+                .toList();
+    }
+
+    /**
+     * If {@code /a/admin} is protected and is rewritten to {@code /admin}, every other way to {@code /admin} is protected too. A path that
+     * is rewritten to the root is left out, because it is just a second entrance to the whole application.
+     */
+    private void addRuleAfter(RewriteFilter rewrite) {
+        ConditionMatcher when = written.when.withPaths(path -> {
+            String rewritten = rewrite.replacePrefix(path);
+            return "".equals(rewritten) ? null : rewritten;
+        });
+        if (when != null) {
+            Stream<ConditionMatcher> moved =
+                    written.unless.stream().map(exception -> exception.withPaths(rewrite::replacePrefix));
+            forDestination.add(new Rule(
+                    when,
+                    Stream.concat(written.unless.stream(), moved.filter(Objects::nonNull))
+                            .toList()));
+        }
     }
 
     RequestFilter wrapped() {
@@ -53,35 +124,61 @@ final class ConditionalFilter implements RequestFilter {
     }
 
     @Override
+    public boolean readsPath() {
+        return readsPath || filter.readsPath();
+    }
+
+    @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
-        Verdict verdict = judge(ParsedRequest.of(request));
-        return verdict.equals(UNDECIDED) ? FilterPath.AMBIGUOUS : verdict.applies ? filter.apply(request) : null;
+        RequestFilter action = judge(ParsedRequest.of(request)).action;
+        return action == null ? null : action.apply(request);
     }
 
     @Override
     public @Nullable LocalReply preview(FilteredRequest request) {
         Verdict verdict = judge(ParsedRequest.of(request));
         ParsedRequest.of(request).explain(verdict::toString);
-        return verdict.equals(UNDECIDED) ? FilterPath.AMBIGUOUS : verdict.applies ? filter.preview(request) : null;
+        return verdict.action == null ? null : verdict.action.preview(request);
     }
 
     @Override
     public void prepareResponse(FilteredRequest request) {
-        if (judge(ParsedRequest.of(request)).equals(APPLIES)) {
+        if (isAppliedTo(ParsedRequest.of(request))) {
             filter.prepareResponse(request);
         }
+    }
+
+    /** Whether the filter applies to a request as the client sent it. */
+    boolean isAppliedTo(ParsedRequest request) {
+        return judge(request).equals(applies);
+    }
+
+    /** What to do with a request that leads to a destination; null for nothing. Only for a filter that protects. */
+    @Nullable
+    RequestFilter forDestination(ParsedRequest request, RequestPath destination) {
+        RequestFilter found = null;
+        for (Rule rule : forDestination) {
+            Verdict verdict = judge(rule, request.head(), request.client(), request.trusted(), destination);
+            if (verdict.equals(preflight)) {
+                found = verdict.action;
+            } else if (verdict.action != null) {
+                return verdict.action;
+            }
+        }
+        return found;
     }
 
     /** The filter if it applies to a request of the proxy itself; else null. */
     @Nullable
     RequestFilter forOwnRequest(RequestHead head, InetAddress client) {
-        return judge(head, client, false).equals(APPLIES) ? filter : null;
+        return judge(written, head, client, false, head.path()).equals(applies) ? filter : null;
     }
 
     /** The filter if it applies to a connection whose bytes are not read; else null. */
     @Nullable
     RequestFilter forConnection(InetAddress client, String host) {
-        return when.fitsConnection(client, host) && unless.stream().noneMatch(one -> one.fitsConnection(client, host))
+        return written.when.fitsConnection(client, host)
+                        && written.unless.stream().noneMatch(exception -> exception.fitsConnection(client, host))
                 ? filter
                 : null;
     }
@@ -89,35 +186,53 @@ final class ConditionalFilter implements RequestFilter {
     /** The filter if it may apply to requests for a host; else null. */
     @Nullable
     RequestFilter forHost(String host) {
-        return when.fitsHost(host) && unless.stream().noneMatch(one -> one.fitsAllRequests(host)) ? filter : null;
+        return written.when.fitsHost(host)
+                        && written.unless.stream().noneMatch(exception -> exception.fitsAllRequests(host))
+                ? filter
+                : null;
     }
 
     private Verdict judge(ParsedRequest request) {
-        return judge(request.head(), request.client(), request.trusted());
+        RequestHead head = request.head();
+        return judge(written, head, request.client(), request.trusted(), readsPath ? head.path() : RequestPath.ROOT);
     }
 
-    private Verdict judge(RequestHead head, InetAddress client, boolean trusted) {
-        String mismatch = when.mismatch(head, client, trusted);
+    private Verdict judge(Rule rule, RequestHead head, InetAddress client, boolean trusted, RequestPath path) {
+        String mismatch = rule.when.mismatch(head, client, trusted, path);
         if (mismatch != null) {
-            return new Verdict(false, mismatch);
+            return new Verdict(null, mismatch);
         }
-        FilterPath path = readsPath ? new FilterPath(head) : null;
-        boolean undecided = path != null && when.readsPath() && when.isUndecided(path);
-        mismatch = path == null || undecided ? null : when.mismatch(path);
-        if (mismatch != null) {
-            return new Verdict(false, mismatch);
-        }
-        for (int i = 0; i < unless.size(); i++) {
-            ConditionMatcher exception = unless.get(i);
-            if (exception.mismatch(head, client, trusted) != null) {
+        // For each exception, its verdict if only its paths remain to be compared.
+        @Nullable Verdict[] exemptions = new Verdict[rule.unless.size()];
+        for (int i = 0; i < exemptions.length; i++) {
+            ConditionMatcher exception = rule.unless.get(i);
+            if (exception.mismatch(head, client, trusted, path) != null) {
                 continue;
             }
-            if (path != null && exception.readsPath() && exception.isUndecided(path)) {
-                undecided = true;
-            } else if (path == null || exception.mismatch(path) == null) {
-                return new Verdict(false, i);
+            if (!decidesAccess || !head.methodIs("OPTIONS") || !exception.excludesGet()) {
+                exemptions[i] = new Verdict(null, i);
+            } else if (Preflight.canRestrict(head)) {
+                exemptions[i] = preflight;
             }
         }
-        return undecided ? UNDECIDED : APPLIES;
+        Verdict verdict = judge(rule, exemptions, path.decoded());
+        return path.anyReading(reading -> judge(rule, exemptions, reading).action != verdict.action)
+                ? undecided
+                : verdict;
+    }
+
+    private Verdict judge(Rule rule, @Nullable Verdict[] exemptions, String reading) {
+        String mismatch = rule.when.mismatch(reading);
+        if (mismatch != null) {
+            return new Verdict(null, mismatch);
+        }
+        Verdict verdict = applies;
+        for (int i = 0; i < exemptions.length && verdict.action != null; i++) {
+            Verdict exemption = exemptions[i];
+            if (exemption != null && rule.unless.get(i).fitsPath(reading)) {
+                verdict = exemption;
+            }
+        }
+        return verdict;
     }
 }

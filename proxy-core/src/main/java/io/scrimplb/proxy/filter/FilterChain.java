@@ -3,6 +3,7 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -26,9 +27,10 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Filters in the order in which they are applied; at least one. Immutable. */
+/** Filters in the order in which they are applied. Immutable. */
 public final class FilterChain {
     /** Headers that the filters of a route may change. Each costs time for every request, and members with join tokens choose them. */
     static final int MAX_HEADER_EDITS = 100;
@@ -39,31 +41,62 @@ public final class FilterChain {
     /** The same for their suffixes, which are compared with every segment of a path. */
     static final int MAX_SUFFIXES = 128;
 
+    /** The same for the paths in their conditions times the rewrites, because protection follows each path through each rewrite. */
+    static final int MAX_REWRITTEN_PATHS = 4096;
+
+    /** The place of a request that has passed all filters. A route without filters has null instead. */
+    public static final FilterChain EMPTY = new FilterChain(List.of(), List.of());
+
     /** Stands for each answer that closes a path. Its status and text do not matter to the application. */
     private static final FilterSpec CLOSED = new RespondSpec(403, "", RespondSpec.PLAIN_TEXT, "");
 
     private final RequestFilter[] filters;
 
-    /** The filters of a route by their specs, so that they keep their state when others change. */
-    private final Map<FilterSpec, List<RequestFilter>> bySpec;
+    /** The filters of a route by their specs, without their conditions, so that they keep their state when others change. */
+    private final Map<FilterSpec, List<RequestFilter>> bySpec = new HashMap<>();
 
     /** What an application relies on: the specs that decide about access, and the names of the headers that clients cannot send. */
     private final Set<Object> protection = new HashSet<>();
 
-    private FilterChain(List<RequestFilter> filters, Map<FilterSpec, List<RequestFilter>> bySpec) {
-        for (FilterSpec spec : bySpec.keySet()) {
+    /** The filters that protect only some paths. */
+    private final List<ConditionalFilter> pathProtection = new ArrayList<>(0);
+
+    /** The filters that decide about access. */
+    private final List<RequestFilter> accessProtection = new ArrayList<>(0);
+
+    private final List<ConditionalFilter.PrefixRewrite> rewrites;
+    private final boolean readsPath;
+    private final boolean rewritesPaths;
+
+    /** @param specs one for each filter, or none at all */
+    private FilterChain(List<RequestFilter> filters, List<FilterSpec> specs) {
+        for (int i = 0; i < specs.size(); i++) {
+            FilterSpec spec = specs.get(i);
+            RequestFilter filter = filters.get(i);
+            bySpec.computeIfAbsent(spec, first -> new ArrayList<>(1))
+                    .add(filter instanceof ConditionalFilter conditional ? conditional.wrapped() : filter);
             spec.replacedHeaders().forEach(name -> protection.add(name.toLowerCase(Locale.ROOT)));
             if (spec.protection() == FilterSpec.Protection.ACCESS) {
-                protection.add(spec.map(filter -> filter instanceof RespondSpec ? CLOSED : filter));
+                protection.add(spec.map(inner -> inner instanceof RespondSpec ? CLOSED : inner));
+                accessProtection.add(filter);
+            }
+            if (spec.protection() != FilterSpec.Protection.NONE
+                    && filter instanceof ConditionalFilter conditional
+                    && conditional.readsPath()) {
+                pathProtection.add(conditional);
             }
         }
         this.filters = filters.toArray(RequestFilter[]::new);
-        this.bySpec = bySpec;
+        this.rewrites = prefixRewrites(specs);
+        this.readsPath = filters.stream().anyMatch(RequestFilter::readsPath);
+        this.rewritesPaths = specs.stream()
+                .anyMatch(spec -> spec.unconditional() instanceof RewriteSpec rewrite
+                        && !rewrite.path().isEmpty());
     }
 
     /** Returns null if there are no filters. */
     public static @Nullable FilterChain of(List<RequestFilter> filters) {
-        return filters.isEmpty() ? null : new FilterChain(filters, Map.of());
+        return filters.isEmpty() ? null : new FilterChain(filters, List.of());
     }
 
     /** The same for an application without a name. */
@@ -83,21 +116,45 @@ public final class FilterChain {
      */
     public static @Nullable FilterChain compile(
             String application, List<FilterSpec> specs, @Nullable FilterChain before, ClientRates rates) {
-        checkSize(specs);
-        List<RequestFilter> filters = new ArrayList<>(specs.size());
-        Map<FilterSpec, List<RequestFilter>> bySpec = new HashMap<>();
-        for (FilterSpec spec : specs.stream()
+        List<FilterSpec> ordered = specs.stream()
                 .sorted(Comparator.comparingInt(FilterChain::phase))
-                .toList()) {
+                .toList();
+        List<ConditionalFilter.PrefixRewrite> rewrites = prefixRewrites(ordered);
+        checkSize(ordered, rewrites.size());
+        List<RequestFilter> filters = new ArrayList<>(specs.size());
+        Map<FilterSpec, Integer> seen = new HashMap<>();
+        for (FilterSpec spec : ordered) {
             List<RequestFilter> known = before == null ? List.of() : before.bySpec.getOrDefault(spec, List.of());
-            List<RequestFilter> equal = bySpec.computeIfAbsent(spec, first -> new ArrayList<>(1));
-            RequestFilter filter = equal.size() < known.size()
-                    ? known.get(equal.size())
-                    : compile(spec, application + " " + equal.size(), rates);
-            equal.add(filter);
-            filters.add(filter);
+            int index = seen.merge(spec, 1, Integer::sum) - 1;
+            RequestFilter filter = index < known.size()
+                    ? known.get(index)
+                    : compile(spec.unconditional(), place(application, index, spec), rates);
+            filters.add(
+                    spec instanceof ConditionalSpec conditional
+                            ? new ConditionalFilter(conditional, filter, rewrites)
+                            : filter);
         }
-        return filters.isEmpty() ? null : new FilterChain(filters, bySpec);
+        return filters.isEmpty() ? null : new FilterChain(filters, ordered);
+    }
+
+    /** Tells equal filters apart, in the same way at all load balancers. */
+    private static String place(String application, int index, FilterSpec spec) {
+        String place = application + " " + index;
+        return spec instanceof ConditionalSpec conditional ? place + conditional.when() + conditional.unless() : place;
+    }
+
+    private static List<ConditionalFilter.PrefixRewrite> prefixRewrites(List<FilterSpec> specs) {
+        List<ConditionalFilter.PrefixRewrite> rewrites = new ArrayList<>();
+        for (FilterSpec spec : specs) {
+            if (spec.unconditional() instanceof RewriteSpec rewrite
+                    && !rewrite.whole()
+                    && !rewrite.path().isEmpty()) {
+                boolean ofSomePaths = spec instanceof ConditionalSpec conditional
+                        && conditional.when().readsPath();
+                rewrites.add(new ConditionalFilter.PrefixRewrite(new RewriteFilter(rewrite), !ofSomePaths));
+            }
+        }
+        return List.copyOf(rewrites);
     }
 
     /** An answer must not skip a filter that protects or limits, whoever has added that one. */
@@ -105,8 +162,9 @@ public final class FilterChain {
         return spec.unconditional() instanceof RespondSpec ? 1 : spec.unconditional() instanceof RewriteSpec ? 2 : 0;
     }
 
-    private static void checkSize(List<FilterSpec> specs) {
+    private static void checkSize(List<FilterSpec> specs, int rewrites) {
         int edits = 0;
+        long protectedPaths = 0;
         List<Condition> conditions = new ArrayList<>();
         for (FilterSpec spec : specs) {
             if (spec.unconditional() instanceof HeadersSpec headers) {
@@ -115,6 +173,12 @@ public final class FilterChain {
             if (spec instanceof ConditionalSpec conditional) {
                 conditions.add(conditional.when());
                 conditions.addAll(conditional.unless());
+                if (spec.protection() != FilterSpec.Protection.NONE) {
+                    protectedPaths += Stream.concat(Stream.of(conditional.when()), conditional.unless().stream())
+                            .mapToInt(condition -> condition.paths().size()
+                                    + condition.exactPaths().size())
+                            .sum();
+                }
             }
         }
         if (edits > MAX_HEADER_EDITS) {
@@ -125,9 +189,13 @@ public final class FilterChain {
             throw new IllegalArgumentException(
                     "the filters have more than " + MAX_CONDITIONS + " conditions or " + MAX_SUFFIXES + " suffixes");
         }
+        if (protectedPaths * rewrites > MAX_REWRITTEN_PATHS) {
+            throw new IllegalArgumentException(
+                    "the number of rewrites times the number of paths in protecting filters is over "
+                            + MAX_REWRITTEN_PATHS + "; split the application");
+        }
     }
 
-    /** @param place tells equal specs apart, in the same way at all load balancers */
     private static RequestFilter compile(FilterSpec spec, String place, ClientRates rates) {
         if (spec instanceof RequestFilter && spec instanceof Responder) {
             throw new IllegalArgumentException("an object cannot be both a filter and a responder; use two");
@@ -145,10 +213,6 @@ public final class FilterChain {
             return new AllowFilter(allow.networks(), true);
         } else if (spec instanceof DenySpec deny) {
             return new AllowFilter(deny.networks(), false);
-        } else if (spec instanceof ConditionalSpec conditional && !(conditional.filter() instanceof ConditionalSpec)) {
-            return new ConditionalFilter(
-                    conditional,
-                    compile(conditional.filter(), place + conditional.when() + conditional.unless(), rates));
         } else if (spec instanceof ClientCertificateSpec certificates) {
             return new ClientCertificateFilter(certificates);
         } else if (spec instanceof RespondSpec respond) {
@@ -216,8 +280,9 @@ public final class FilterChain {
 
     /** Refuses all requests, because a filter is not valid and may have protected the application. */
     public static FilterChain refusing() {
-        FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), Map.of());
+        FilterChain chain = new FilterChain(List.of(request -> LocalReply.BAD_FILTER), List.of());
         chain.protection.add(LocalReply.BAD_FILTER);
+        chain.accessProtection.add(chain.get(0));
         return chain;
     }
 
@@ -228,6 +293,52 @@ public final class FilterChain {
      */
     public boolean protectsMoreThan(@Nullable FilterChain others) {
         return others == null ? !protection.isEmpty() : !others.protection.containsAll(protection);
+    }
+
+    /** Whether any filter {@linkplain RequestFilter#readsPath reads the path}. */
+    public boolean readsPath() {
+        return readsPath;
+    }
+
+    public boolean rewritesPaths() {
+        return rewritesPaths;
+    }
+
+    /** Whether a filter may replace the prefix of one decoded path so that it becomes another. */
+    public boolean mayRewrite(String from, String to) {
+        return rewrites.stream().anyMatch(rewrite -> to.equals(rewrite.filter().replacePrefix(from)));
+    }
+
+    /** Whether any filter decides who may use the application. */
+    public boolean decidesAccess() {
+        return !accessProtection.isEmpty();
+    }
+
+    /** Whether it depends on the path whether a filter that protects is applied. */
+    public boolean protectsSomePaths() {
+        return !pathProtection.isEmpty();
+    }
+
+    /** Adds the filters that protect the destination of a request, but were skipped for the path that the client sent. */
+    public void addSkippedProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
+        for (ConditionalFilter conditional : pathProtection) {
+            RequestFilter filter = conditional.forDestination(request, destination);
+            if (filter != null && !conditional.isAppliedTo(request)) {
+                to.add(filter);
+            }
+        }
+    }
+
+    /** Adds the filters that decide about access to a destination, for a request that has taken the route of another application. */
+    public void addAccessProtection(ParsedRequest request, RequestPath destination, List<RequestFilter> to) {
+        for (RequestFilter each : accessProtection) {
+            RequestFilter filter = each instanceof ConditionalFilter conditional
+                    ? conditional.forDestination(request, destination)
+                    : each;
+            if (filter != null && filter.appliesToRewrittenRequests()) {
+                to.add(filter);
+            }
+        }
     }
 
     /** The reply to a client for whom the application is closed for maintenance; null if it is open. */

@@ -4,7 +4,6 @@ import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.http.NormalisedPath;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.tls.ClientCertificate;
@@ -27,7 +26,7 @@ public abstract class ParsedRequest implements FilteredRequest {
                 head.text(0, head.methodEnd),
                 head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT),
                 head.text(head.pathStart, head.targetEnd),
-                NormalisedPath.of(head),
+                head.path().decodedText(),
                 head.lines.toList(line -> true),
                 client,
                 secure);
@@ -84,11 +83,6 @@ public abstract class ParsedRequest implements FilteredRequest {
      */
     public void ask(Subrequest question, Function<LocalReply, RequestFilter> then) {
         var unused = suspend(() -> {});
-    }
-
-    /** Whether some programs find a segment {@code .} or {@code ..} in the path. */
-    public final boolean hasDotSegment() {
-        return new FilterPath(head()).hasDotSegment();
     }
 
     /** Tells people who ask about a request what the present filter does with it. Nobody asks about a real one. */

@@ -41,6 +41,22 @@ public interface RequestFilter extends FilterSpec {
      */
     default void validate() {}
 
+    /**
+     * Whether what it does depends on the path. If any filter of an application says so, the filters and the application all get the
+     * {@linkplain io.scrimplb.proxy.http.RequestPath#normalised normalised} path.
+     */
+    default boolean readsPath() {
+        return false;
+    }
+
+    /**
+     * Whether a filter that {@linkplain Protection#ACCESS decides about access} also applies to a request that another application has
+     * rewritten to a path of this one. Such a request has already passed the filters of the other application.
+     */
+    default boolean appliesToRewrittenRequests() {
+        return true;
+    }
+
     /** Short name for people who ask what happens to a request, such as {@code rate-limit}. */
     default String name() {
         return "filter";

@@ -2,8 +2,8 @@ package io.scrimplb.proxy.filter;
 
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.http.NormalisedPath;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.RespondSpec;
 import org.jspecify.annotations.Nullable;
 
@@ -34,7 +34,7 @@ final class RespondFilter implements RequestFilter {
     @Override
     public @Nullable LocalReply apply(FilteredRequest request) {
         RequestHead head = ParsedRequest.of(request).head();
-        if (FilterPath.isWithin(NormalisedPath.of(head), AcmeChallengeFilter.PATH, false)) {
+        if (RequestPath.isWithin(head.path().decoded(), AcmeChallengeFilter.PATH, false)) {
             return NO_CHALLENGE;
         }
         if (location == null) {

@@ -4,20 +4,22 @@ import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Locale;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Changes path and host as a {@link RewriteSpec} says. */
 final class RewriteFilter implements RequestFilter {
     private static final String PREFIX_HEADER = "X-Forwarded-Prefix";
 
-    /** Characters of a path that need no percent-encoding (RFC 3986, 3.3), besides letters and digits. */
-    private static final String UNENCODED = "/-._~!$&'()*+,=:@";
+    /** Characters of a path that need no percent-encoding (RFC 3986, 3.3), besides the unreserved ones. */
+    private static final String UNENCODED = "/!$&'()*+,=:@";
 
-    /** Each {@link FilterPath#bare}, the longest first. */
+    /** Each {@link RequestPath#bare}, the longest first. */
     private final List<String> prefixes;
 
     private final boolean whole;
@@ -25,16 +27,20 @@ final class RewriteFilter implements RequestFilter {
     /** Percent-encoded; empty to keep the path. */
     private final String path;
 
+    /** The {@link #path}, decoded and {@link RequestPath#bare}. */
+    private final String newPrefix;
+
     private final String host;
 
     RewriteFilter(RewriteSpec spec) {
         prefixes = spec.prefixes().stream()
-                .map(FilterPath::of)
-                .map(FilterPath::bare)
+                .map(ConditionMatcher::checkedPath)
+                .map(RequestPath::bare)
                 .sorted(Comparator.comparingInt(String::length).reversed())
                 .toList();
         whole = spec.whole();
-        path = spec.path().isEmpty() ? "" : encoded(FilterPath.of(spec.path()));
+        path = spec.path().isEmpty() ? "" : encoded(ConditionMatcher.checkedPath(spec.path()));
+        newPrefix = RequestPath.bare(RequestPath.decode(path));
         host = spec.host();
         if (!host.chars().allMatch(c -> c < 0x80 && (Ascii.isHost((byte) c) || ":[]".indexOf(c) >= 0))) {
             throw new IllegalArgumentException("not a host: " + host);
@@ -42,18 +48,32 @@ final class RewriteFilter implements RequestFilter {
     }
 
     private static String encoded(String bytes) {
-        StringBuilder text = new StringBuilder();
-        bytes.chars()
-                .forEach(c -> text.append(
-                        c < 0x80 && (Character.isLetterOrDigit(c) || UNENCODED.indexOf(c) >= 0)
-                                ? Character.toString(c)
-                                : String.format(Locale.ROOT, "%%%02X", c)));
-        return text.toString();
+        return RequestPath.encode(bytes, UNENCODED);
     }
 
     @Override
     public String name() {
         return "rewrite";
+    }
+
+    @Override
+    public boolean readsPath() {
+        return !path.isEmpty();
+    }
+
+    /** What a decoded path becomes; null if it has none of the prefixes. The root is empty if the path has no slash at its end. */
+    @Nullable
+    String replacePrefix(String decoded) {
+        String prefix = prefixOf(decoded);
+        return prefix == null ? null : newPrefix + decoded.substring(prefix.length());
+    }
+
+    /** A decoded path under each of the prefixes. All of them are rewritten to the same path. */
+    Stream<String> aliases(String decoded) {
+        String prefix = prefixOf(decoded);
+        return prefix == null
+                ? Stream.empty()
+                : prefixes.stream().map(other -> other + decoded.substring(prefix.length()));
     }
 
     /** Empty if it keeps the host. */
@@ -72,30 +92,44 @@ final class RewriteFilter implements RequestFilter {
         if (path.isEmpty() || target.path() != null || head.bytes[head.pathStart] == '*') {
             return null;
         }
-        FilterPath asked = new FilterPath(head);
-        String prefix = prefixOf(asked.normalised());
-        if (!whole && prefix == null) {
-            return null;
-        }
-        String rest = whole || prefix == null ? "" : after(head.text(head.pathStart, head.pathEnd), prefix);
-        // The application could read a dot segment as a way out of the new prefix.
-        if (rest == null || asked.hasDotSegment()) {
-            return FilterPath.AMBIGUOUS;
-        }
-        if (whole || prefix == null) {
+        if (whole) {
             target.path(path, null, null);
-        } else if (rest.isEmpty() && !prefix.isEmpty() && path.endsWith("/") && isForPage(head)) {
-            // Relative links of the page would leave the prefix.
-            return LocalReply.of(308)
-                    .withHeader("Location", encoded(prefix) + "/" + head.text(head.pathEnd, head.targetEnd));
         } else {
-            String inside = FilterPath.bare(path);
-            target.path(rest.isEmpty() ? path : inside + rest, inside, encoded(prefix));
-            if (!prefix.isEmpty()) {
-                request.editRequest(HeaderEdit.set(PREFIX_HEADER, encoded(prefix)));
+            LocalReply reply = replacePrefix(request, target);
+            if (reply != null || target.path() == null) {
+                return reply;
             }
         }
         request.explain(() -> "the application gets " + target.path() + head.text(head.pathEnd, head.targetEnd));
+        return null;
+    }
+
+    private @Nullable LocalReply replacePrefix(ParsedRequest request, RewrittenTarget target) {
+        RequestHead head = request.head();
+        RequestPath asked = head.path();
+        String prefix = prefixOf(asked.decoded());
+        if (asked.anyReading(reading -> !Objects.equals(prefixOf(reading), prefix))) {
+            return RequestPath.AMBIGUOUS;
+        }
+        if (prefix == null) {
+            return null;
+        }
+        String rest = after(asked.text(), prefix);
+        if (rest.isEmpty() && path.endsWith("/") && isForPage(head)) {
+            // Relative links of the page would leave the prefix.
+            return LocalReply.of(308)
+                    .withHeader("Location", encoded(prefix) + "/" + head.text(head.pathEnd, head.targetEnd));
+        }
+        String inside = RequestPath.bare(path);
+        String rewritten = rest.isEmpty() ? path : inside + rest;
+        // No program may find a way out of the new prefix.
+        if (RequestPath.of(rewritten).anyReading(reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
+            return RequestPath.AMBIGUOUS;
+        }
+        target.path(rewritten, inside, encoded(prefix));
+        if (!prefix.isEmpty()) {
+            request.editRequest(HeaderEdit.set(PREFIX_HEADER, encoded(prefix)));
+        }
         return null;
     }
 
@@ -104,42 +138,21 @@ final class RewriteFilter implements RequestFilter {
         return (head.methodIs("GET") || head.methodIs("HEAD")) && !head.upgrade;
     }
 
-    private @Nullable String prefixOf(String normalised) {
+    private @Nullable String prefixOf(String decoded) {
         for (String prefix : prefixes) {
-            if (FilterPath.isWithin(normalised, prefix, false)) {
+            if (RequestPath.isWithin(decoded, prefix, false)) {
                 return prefix;
             }
         }
         return null;
     }
 
-    /**
-     * The undecoded rest of a path whose normalised form begins with a prefix: empty, or with one slash in front.
-     *
-     * @return null if an encoded slash is part of the prefix or ends it
-     */
-    private static @Nullable String after(String raw, String prefix) {
+    /** The undecoded rest of a path that all programs read as being within a prefix: empty, or with a slash in front. */
+    private static String after(String text, String prefix) {
         int at = 0;
-        for (int i = 0; i < prefix.length() && at < raw.length(); i++) {
-            if (prefix.charAt(i) != '/') {
-                at += raw.charAt(at) == '%' ? 3 : 1;
-            } else if (raw.charAt(at) == '/') {
-                at = afterSlashes(raw, at);
-            } else {
-                return null;
-            }
+        for (int i = 0; i < prefix.length(); i++) {
+            at += text.charAt(at) == '%' ? 3 : 1;
         }
-        if (at >= raw.length()) {
-            return "";
-        }
-        return raw.charAt(at) == '/' ? raw.substring(afterSlashes(raw, at) - 1) : null;
-    }
-
-    private static int afterSlashes(String raw, int from) {
-        int at = from;
-        while (at < raw.length() && raw.charAt(at) == '/') {
-            at++;
-        }
-        return at;
+        return text.substring(at);
     }
 }

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.filter;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.HttpHeader;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -24,6 +25,7 @@ public final class RewrittenTarget implements ResponseStage {
     private final String authority;
     private @Nullable String host;
     private @Nullable String path;
+    private boolean keepsQuery = true;
 
     /** The prefix as the application knows it, and as the client does. Without a slash at the end; null if none was replaced. */
     private @Nullable String inside;
@@ -44,6 +46,17 @@ public final class RewrittenTarget implements ResponseStage {
     /** Percent-encoded, without the query; null if the client's stays. */
     public @Nullable String path() {
         return path;
+    }
+
+    public boolean keepsQuery() {
+        return keepsQuery;
+    }
+
+    /** Keeps the query from the application, and returns whether this is the first call. */
+    boolean dropQuery() {
+        boolean first = keepsQuery;
+        keepsQuery = false;
+        return first;
     }
 
     /** Sets the host unless it is set, and returns whether it did. */
@@ -115,12 +128,12 @@ public final class RewrittenTarget implements ResponseStage {
     }
 
     private String outsidePath(String sent) {
-        if (inside == null || outside == null || !FilterPath.isWithin(sent, inside, false)) {
+        if (inside == null || outside == null || !RequestPath.isWithin(sent, inside, false)) {
             return sent;
         }
         if (outside.length() > inside.length()
                 && !sent.equals(path + "/")
-                && FilterPath.isWithin(sent, outside, false)) {
+                && RequestPath.isWithin(sent, outside, false)) {
             // The application has read X-Forwarded-Prefix, and does not just add a slash to what it got.
             return sent;
         }
@@ -142,7 +155,7 @@ public final class RewrittenTarget implements ResponseStage {
                 parts.set(
                         i,
                         attribute[0] + "="
-                                + (value.equals("/") && mapped.length() > 1 ? FilterPath.bare(mapped) : mapped));
+                                + (value.equals("/") && mapped.length() > 1 ? RequestPath.bare(mapped) : mapped));
             } else if (attribute[0].strip().equalsIgnoreCase("Domain")
                     && isRewrittenHost(value.replaceFirst("^\\.", ""))) {
                 parts.remove(i);

@@ -83,6 +83,9 @@ public final class RequestHead {
 
     private int length;
 
+    /** Null until {@link #path()} is called. */
+    private @Nullable RequestPath path;
+
     /**
      * Parses a head.
      *
@@ -116,6 +119,7 @@ public final class RequestHead {
     /** Forgets the previous head. */
     public void begin() {
         complete = false;
+        path = null;
         methodEnd = 0;
         http2 = false;
         http3 = false;
@@ -132,7 +136,7 @@ public final class RequestHead {
         copy.http2 = http2;
         copy.http3 = http3;
         copy.endsStream = endsStream;
-        // Slashes in front may have been merged.
+        // Normalising may have shortened the path.
         copy.targetStart = targetStart;
         copy.pathStart = pathStart;
         return copy;
@@ -258,7 +262,7 @@ public final class RequestHead {
         if (bytes[from] != '/') {
             return absolute();
         }
-        path(from);
+        findPath(from);
         return null;
     }
 
@@ -287,11 +291,11 @@ public final class RequestHead {
         }
         absoluteTarget = true;
         httpsTarget = skip == 8;
-        path(at);
+        findPath(at);
         return null;
     }
 
-    private void path(int from) {
+    private void findPath(int from) {
         pathStart = from;
         int at = from;
         while (at < targetEnd && bytes[at] != '?') {
@@ -300,22 +304,44 @@ public final class RequestHead {
         pathEnd = at;
     }
 
-    /** Whether the path starts with several slashes. */
-    public boolean hasSlashesInFront() {
-        return pathEnd - pathStart > 1 && bytes[pathStart + 1] == '/';
+    /** The path of a valid head, as it will be forwarded unless a filter rewrites it. */
+    public RequestPath path() {
+        if (path == null) {
+            path = hasPath() ? RequestPath.of(text(pathStart, pathEnd)) : RequestPath.ROOT;
+        }
+        return path;
+    }
+
+    /** False for the target {@code *} and for an absolute target that ends after its host. Both mean the whole server. */
+    public boolean hasPath() {
+        return pathEnd > pathStart && bytes[pathStart] != '*';
     }
 
     /**
-     * Replaces several slashes at the start of the path by one, also in the forwarded request. Some programs take the text after two
-     * slashes for a host (RFC 3986, 4.2).
+     * Replaces the path by its {@linkplain RequestPath#normalised normalised form}, also in the forwarded request. A request for S3 keeps
+     * its repeated slashes and its escapes, because they are part of the object's name and of the signature. That is safe for a forged
+     * signature too, since every reading of the path is checked.
      */
-    public void mergeSlashesInFront() {
-        while (hasSlashesInFront()) {
-            pathStart++;
+    public void normalisePath() {
+        RequestPath sent = path();
+        RequestPath normal = sent.normalised();
+        if (normal.text().equals(sent.text()) || (isSignedForS3() && !sent.mayLoseSegments())) {
+            return;
         }
+        // The new path is shorter, and ends where the old one did, so that nothing else in the head moves.
+        byte[] text = normal.text().getBytes(StandardCharsets.ISO_8859_1);
+        pathStart = pathEnd - text.length;
+        System.arraycopy(text, 0, bytes, pathStart, text.length);
         if (!absoluteTarget) {
             targetStart = pathStart;
         }
+        path = normal;
+    }
+
+    private boolean isSignedForS3() {
+        return Ascii.contains(bytes, pathEnd, targetEnd, "x-amz-signature=")
+                || Ascii.contains(bytes, pathEnd, targetEnd, "awsaccesskeyid=")
+                || values("authorization").stream().anyMatch(value -> value.startsWith("AWS"));
     }
 
     /** Parses {@code host[:port]}; false if it is invalid. */

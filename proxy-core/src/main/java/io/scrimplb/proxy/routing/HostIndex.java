@@ -66,6 +66,22 @@ final class HostIndex {
         return exact == null ? found : exact;
     }
 
+    /** The first of the paths that are {@link #fitting}, or null if there are none. Allocates nothing. */
+    @Nullable
+    PathIndex closest(byte[] host, int hostOffset, int hostLength) {
+        PathIndex closest = null;
+        long state = table.start();
+        for (int i = hostLength - 1; i >= 0; i--) {
+            byte b = lower(host[hostOffset + i]);
+            state = table.step(state, b);
+            if (i == 0 ? b != '.' : b == '.' && wildcards > 0) {
+                PathIndex paths = get(NameHashTable.hash(state), host, hostOffset + i, hostLength - i);
+                closest = paths == null ? closest : paths;
+            }
+        }
+        return closest;
+    }
+
     /** The paths of all names and wildcards that match a host, the closest first. */
     List<PathIndex> fitting(byte[] host, int hostOffset, int hostLength) {
         List<PathIndex> found = new ArrayList<>();

@@ -9,9 +9,6 @@ interface PathIndex {
     @Nullable
     Route match(byte[] path, int offset, int length);
 
-    /** Whether a prefix begins with these bytes of a path, so that the following bytes decide about the route. */
-    boolean decidesAfter(byte[] path, int offset, int length);
-
     /** Number of prefixes. */
     int size();
 
@@ -24,10 +21,5 @@ interface PathIndex {
     /** @param byPrefix prefixes start with a slash */
     static PathIndex of(Map<String, Route> byPrefix) {
         return byPrefix.size() <= PathList.MOST ? PathList.of(byPrefix) : new PathTable(byPrefix);
-    }
-
-    /** Removes a trailing slash, so that the prefix matches its own directory as well as what is below it. */
-    static String bare(String prefix) {
-        return prefix.endsWith("/") ? prefix.substring(0, prefix.length() - 1) : prefix;
     }
 }

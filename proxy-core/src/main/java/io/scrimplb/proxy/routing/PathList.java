@@ -1,8 +1,8 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -36,7 +36,7 @@ final class PathList implements PathIndex {
         sorted.sort(Comparator.comparingInt(entry -> entry.getKey().length()));
         PathList chain = null;
         for (Map.Entry<String, Route> entry : sorted) {
-            String bare = PathIndex.bare(entry.getKey());
+            String bare = RequestPath.bare(entry.getKey());
             byte[] prefix = bare.isEmpty() ? ROOT : bare.getBytes(StandardCharsets.UTF_8);
             chain = new PathList(prefix, entry.getValue(), chain);
         }
@@ -54,17 +54,6 @@ final class PathList implements PathIndex {
             }
         }
         return null;
-    }
-
-    @Override
-    public boolean decidesAfter(byte[] path, int offset, int length) {
-        for (PathList paths = this; paths != null; paths = paths.shorter) {
-            if (paths.prefix.length >= length
-                    && Arrays.equals(paths.prefix, 0, length, path, offset, offset + length)) {
-                return true;
-            }
-        }
-        return false;
     }
 
     private static boolean matches(byte[] prefix, byte[] path, int offset, int length) {

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Collection;
@@ -19,8 +20,6 @@ import org.jspecify.annotations.Nullable;
 final class PathTable implements PathIndex {
     private final NameHashTable<Route> table;
     private final List<Route> routes;
-    /** The prefixes in byte order, so that those with the same beginning are neighbours. */
-    private final byte[][] sorted;
     /** Length of the longest prefix in bytes. Nothing after it is read. */
     private final int longest;
 
@@ -28,7 +27,7 @@ final class PathTable implements PathIndex {
         Map<String, Route> byBarePrefix = new HashMap<>();
         int bytes = 0;
         for (Map.Entry<String, Route> entry : byPrefix.entrySet()) {
-            String bare = PathIndex.bare(entry.getKey());
+            String bare = RequestPath.bare(entry.getKey());
             byBarePrefix.put(bare, entry.getValue());
             bytes = Math.max(bytes, utf8(bare).length);
         }
@@ -38,8 +37,6 @@ final class PathTable implements PathIndex {
         distinct.addAll(byPrefix.values());
         routes = List.copyOf(distinct);
         longest = bytes;
-        sorted = table.names();
-        Arrays.sort(sorted, Arrays::compareUnsigned);
     }
 
     @Override
@@ -56,32 +53,6 @@ final class PathTable implements PathIndex {
             }
         }
         return found;
-    }
-
-    @Override
-    public boolean decidesAfter(byte[] path, int offset, int length) {
-        int from = 0;
-        int to = sorted.length;
-        while (from < to) {
-            int middle = (from + to) >>> 1;
-            int order = compareToStart(sorted[middle], path, offset, length);
-            if (order == 0) {
-                return true;
-            }
-            if (order < 0) {
-                from = middle + 1;
-            } else {
-                to = middle;
-            }
-        }
-        return false;
-    }
-
-    /** Compares a prefix with the beginning of a path. Returns 0 if the prefix starts with those bytes. */
-    private static int compareToStart(byte[] prefix, byte[] path, int offset, int length) {
-        int common = Math.min(prefix.length, length);
-        int order = Arrays.compareUnsigned(prefix, 0, common, path, offset, offset + common);
-        return order == 0 && prefix.length < length ? -1 : order;
     }
 
     private @Nullable Route get(int hash, byte[] path, int offset, int length) {
@@ -106,7 +77,7 @@ final class PathTable implements PathIndex {
     @Override
     public Map<String, Route> byPrefix() {
         Map<String, Route> all = new HashMap<>();
-        for (byte[] prefix : sorted) {
+        for (byte[] prefix : table.names()) {
             String bare = new String(prefix, StandardCharsets.UTF_8);
             all.put(bare.isEmpty() ? "/" : bare, Objects.requireNonNull(table.get(bare)));
         }

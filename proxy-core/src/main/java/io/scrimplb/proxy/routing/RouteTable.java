@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.routing;
 
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -127,6 +128,26 @@ public final class RouteTable {
         return route != null || anyHost == null ? route : anyHost.match(path, pathOffset, pathLength);
     }
 
+    /** Finds the route for the path of a request as it is written. Allocates nothing. */
+    public @Nullable Route match(RequestHead head) {
+        int hostLength = head.hostEnd - head.hostStart;
+        return head.hasPath()
+                ? match(
+                        head.bytes,
+                        head.hostStart,
+                        hostLength,
+                        head.bytes,
+                        head.pathStart,
+                        head.pathEnd - head.pathStart)
+                : match(head.bytes, head.hostStart, hostLength, ROOT, 0, ROOT.length);
+    }
+
+    /** Finds the route for the host of a request and another path, in which each character stands for a byte. */
+    public @Nullable Route match(RequestHead head, String path) {
+        byte[] bytes = path.getBytes(StandardCharsets.ISO_8859_1);
+        return match(head.bytes, head.hostStart, head.hostEnd - head.hostStart, bytes, 0, bytes.length);
+    }
+
     /**
      * All routes whose host matches, for people. {@link #match} takes the first one whose path matches too.
      *
@@ -157,26 +178,11 @@ public final class RouteTable {
         return fitting;
     }
 
-    /**
-     * Whether the bytes after the beginning of a path decide which route gets a request, or whether there is one.
-     *
-     * @param path contains the beginning of a normalised path, at least its first slash
-     */
-    boolean decidesAfter(byte[] host, int hostOffset, int hostLength, byte[] path, int pathOffset, int pathLength) {
-        for (PathIndex paths : fitting(host, hostOffset, hostLength)) {
-            if (paths.decidesAfter(path, pathOffset, pathLength)) {
-                return true;
-            }
-            if (paths.match(path, pathOffset, pathLength) != null) {
-                return false;
-            }
-        }
-        return false;
-    }
-
-    /** Whether the path influences which route gets a request for a host. */
-    public boolean isDivided(byte[] host, int hostOffset, int hostLength) {
-        return decidesAfter(host, hostOffset, hostLength, ROOT, 0, ROOT.length);
+    /** Whether the path influences which route gets a request, or whether there is one. Allocates nothing. */
+    public boolean isDivided(RequestHead head) {
+        PathIndex closest = hosts.closest(head.bytes, head.hostStart, head.hostEnd - head.hostStart);
+        PathIndex paths = closest == null ? anyHost : closest;
+        return paths != null && (paths.size() > 1 || paths.match(ROOT, 0, ROOT.length) == null);
     }
 
     /**

@@ -7,7 +7,7 @@ import java.util.TreeMap;
 
 /**
  * Which requests a filter is meant for. All parts that are not empty must fit, and one value of each. It sees the request as the client sent
- * it, whatever earlier filters have changed.
+ * it, whatever earlier filters have changed; see {@link ConditionalSpec} for rewritten paths.
  *
  * @param domains as the host of a {@link RouteSpec}
  * @param paths prefixes of whole segments, as in a {@link RouteSpec}

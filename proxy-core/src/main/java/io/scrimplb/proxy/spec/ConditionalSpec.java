@@ -7,6 +7,10 @@ import java.util.function.UnaryOperator;
  * A filter for some requests. Doubts count in favour of protection: if the filter {@linkplain #protection protects}, {@code when} ignores case
  * and a slash at the end. {@code unless} never does. A path that programs read in different ways gets 400 if that would decide.
  *
+ * <p>A filter that protects also applies if the conditions select the path after a {@link RewriteSpec}, or the {@linkplain LocalContent
+ * file} that answers. An OPTIONS request that {@code unless} exempts from access control only by its method is forwarded without its query,
+ * and its client gets only the status and the CORS headers of the response.
+ *
  * @param unless the filter is skipped if any of these fits
  * @param filter must not be conditional itself
  */

@@ -18,6 +18,7 @@ import java.util.Optional;
  * @param child what is behind it if it is another load balancer; empty for an application
  * @param check its own health check; empty for that of the upstream
  * @param name by which its member tells it from its other endpoints of the upstream; may be empty
+ * @param content the directory or Unix socket behind it; empty for an application that listens on the port itself
  */
 public record EndpointSpec(
         String member,
@@ -29,7 +30,8 @@ public record EndpointSpec(
         String version,
         Optional<ChildSpec> child,
         Optional<HealthCheckSpec> check,
-        String name) {
+        String name,
+        Optional<LocalContent> content) {
     /** The member of endpoints that the load balancer's own configuration names. */
     public static final String STATIC_MEMBER = "static";
 
@@ -47,7 +49,7 @@ public record EndpointSpec(
             String version,
             Optional<ChildSpec> child,
             Optional<HealthCheckSpec> check) {
-        this(member, address, weight, suspected, leaving, state, version, child, check, "");
+        this(member, address, weight, suspected, leaving, state, version, child, check, "", Optional.empty());
     }
 
     /** An endpoint that is the application itself. */

@@ -101,7 +101,27 @@ public record Upstream(
      * time, and has passed only the filters of that time.
      */
     public boolean takesOverFrom(Upstream earlier) {
-        return connection.equals(earlier.connection) && (filters == null || !filters.protectsMoreThan(earlier.filters));
+        if (!connection.equals(earlier.connection)) {
+            return false;
+        }
+        return filters == null
+                || (!filters.protectsMoreThan(earlier.filters)
+                        && (!filters.protectsSomePaths()
+                                || earlier.substitutes().containsAll(substitutes())));
+    }
+
+    /** The {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes substitutes} of all endpoints. */
+    public List<String> substitutes() {
+        return List.copyOf(endpoints.stream()
+                .flatMap(endpoint -> endpoint.content().stream())
+                .flatMap(content -> content.substitutes().stream())
+                .distinct()
+                .toList());
+    }
+
+    /** Whether an endpoint of this application and one of another lead to the same program. */
+    public boolean sharesProgramWith(Upstream other) {
+        return endpoints.stream().anyMatch(own -> other.endpoints.stream().anyMatch(own::isSameProgramAs));
     }
 
     /** Whether an endpoint gets only so many requests at the same time. */

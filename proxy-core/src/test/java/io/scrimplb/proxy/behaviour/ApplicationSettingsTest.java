@@ -16,6 +16,7 @@ import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
@@ -142,9 +143,11 @@ class ApplicationSettingsTest {
         assertThat(client.get("www.a.test", "/x").text()).isEqualTo("served");
         assertThat(client.get("www.b.test", "/x").status()).isEqualTo(301);
         assertThat(client.get("unknown.test", "/x").status()).isEqualTo(301);
-        for (String path : List.of("/admin", "/x/../admin", "/%61dmin/y", "/x/..;/admin")) {
-            assertThat(client.get("www.a.test", path).head().all("Location"))
-                    .containsExactly("https://www.a.test" + path);
+        Map<String, String> paths = Map.of(
+                "/admin", "/admin", "/x/../admin", "/admin", "/%61dmin/y", "/admin/y", "/x/..;/admin", "/x/..;/admin");
+        for (Map.Entry<String, String> path : paths.entrySet()) {
+            assertThat(client.get("www.a.test", path.getKey()).head().all("Location"))
+                    .containsExactly("https://www.a.test" + path.getValue());
         }
     }
 }

@@ -77,7 +77,7 @@ class ConditionTest {
         paths=/admin              | GET /ADMIN                |                  | 403
         paths=/admin              | GET //%61dmin//x          |                  | 403
         paths=/admin              | GET http://www.a.test.:80/admin |                  | 403
-        paths=/admin              | GET /x/../admin           |                  | 400
+        paths=/admin              | GET /x/../admin           |                  | 403
         paths=/admin              | GET /x/..;/admin          |                  | 400
         paths=/admin              | GET /admin;x              |                  | 400
         paths=/admin              | GET /;x/admin             |                  | 400
@@ -89,6 +89,7 @@ class ConditionTest {
         exact=/a                  | GET /A/                   |                  | 403
         exact=/a.php              | GET /a.php/x              |                  | 403
         exact=/a                  | GET /a/b                  |                  | 200
+        exact=/a                  | GET /a/;b                 |                  | 400
         exact=/a                  | GET /a;b                  |                  | 400
         paths=/up suffixes=.php   | GET /up/a.php             |                  | 403
         paths=/up suffixes=.php   | GET /up/a.PHP/x.jpg       |                  | 403
@@ -122,10 +123,10 @@ class ConditionTest {
     @CsvSource(delimiter = '|', textBlock = """
         paths=/api                | GET /api/x                |                  | 200
         paths=/api                | GET /API/x                |                  | 403
-        paths=/api                | GET /api/../admin         |                  | 400
+        paths=/api                | GET /api/../admin         |                  | 403
         paths=/api                | GET /api/..%3b/admin      |                  | 400
         paths=/api                | GET /api%2fx              |                  | 400
-        paths=/api                | GET /admin/../api         |                  | 400
+        paths=/api                | GET /admin/../api         |                  | 200
         exact=/health             | GET /health               |                  | 200
         exact=/health             | GET /HEALTH               |                  | 403
         exact=/health             | GET /health/              |                  | 403

@@ -300,7 +300,8 @@ class HoldTest {
                 "",
                 Optional.empty(),
                 Optional.empty(),
-                EndpointSpec.STOPPED);
+                EndpointSpec.STOPPED,
+                Optional.empty());
 
         proxy.start(SpecBuilder.web().upstream("app", BalancePolicy.ROUND_ROBIN, stopped));
 

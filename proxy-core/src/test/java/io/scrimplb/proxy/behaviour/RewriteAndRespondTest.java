@@ -63,6 +63,7 @@ class RewriteAndRespondTest {
     @CsvSource({
         "/sync, /, /sync/a%2Fb%20c?d=%2F, /a%2Fb%20c?d=%2F",
         "/sync, /, /sync/, /",
+        "/app, /base, /app/x/../y, /base/y",
         "/sync, /, //%73ync//evil.test/, /evil.test/",
         "/sync, /, http://a.test/sync/x, /x",
         "/a/b/, /v1, /a/b?c, /v1?c",
@@ -79,7 +80,7 @@ class RewriteAndRespondTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"/app/..;/secret", "/app/%252e%252e/secret", "/app/x/../y", "/app/..%5csecret", "/app%2fx"})
+    @ValueSource(strings = {"/app/..;/secret", "/app/%252e%252e/secret", "/app/..%5csecret", "/app%2fx"})
     void noPathLeadsOutOfTheNewPrefix(String sent) throws IOException {
         start(rewrite("/app", "/base", ""));
 

@@ -8,6 +8,7 @@ import io.scrimplb.proxy.partners.RawResponse;
 import io.scrimplb.proxy.partners.RecordingEndpoint;
 import io.scrimplb.proxy.spec.RouteSpec;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -88,10 +89,7 @@ class RoutingTest {
 
     @ParameterizedTest
     @CsvSource({
-        "/%61pi/x, api",
-        "/%61%70%69, api",
-        "/a%70i?q=%zz, api",
-        "/api//y, api",
+        "/api?q=%zz, api",
         "/api/v4/projects/group%2Fproject, api",
         "/api/@scope%2fname, api",
         "/api/%2540scope%252fname, api",
@@ -111,8 +109,7 @@ class RoutingTest {
         "/a%20b/.hidden/c..d/e., root",
         "/?/../api;x%2f, root",
     })
-    void routingLooksAtTheNormalisedPathWhileTheEndpointGetsTheBytesAsTheyCame(String target, String expected)
-            throws Exception {
+    void reservedCharactersReachTheEndpointAsTheyCame(String target, String expected) throws Exception {
         RecordingEndpoint api =
                 proxy.with(RecordingEndpoint.answering("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\napi"));
         RecordingEndpoint root =
@@ -127,17 +124,38 @@ class RoutingTest {
         assertThat(reached.next().head().startLine()).isEqualTo("GET " + target + " HTTP/1.1");
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "/%61pi/x, api /api/x",
+        "/%61%70%69, api /api",
+        "/a%70i?q=%zz, api /api?q=%zz",
+        "/api//y, api /api/y",
+        "/x/../api/y, api /api/y",
+        "/x/%2e%2e/api/y, api /api/y",
+        "/x/.%2E/api/y, api /api/y",
+        "/./api/y, api /api/y",
+        "/x//../api, api /api",
+        "/api/../other, root /other",
+        "/api/.., root /",
+    })
+    void onAHostDividedByPathTheEndpointGetsTheNormalisedPathThatWasRouted(String target, String expected)
+            throws Exception {
+        for (String name : List.of("api", "root")) {
+            HttpEndpoint endpoint =
+                    proxy.with(HttpEndpoint.start(exchange -> exchange.send(200, name + " " + exchange.target())));
+            spec.upstream(name, endpoint.address());
+        }
+        proxy.start(
+                spec.route("h.test", "/", "root").route("h.test", "/api", "api").route("whole.test", "/", "root"));
+
+        assertThat(answer("h.test", target)).isEqualTo(expected);
+        assertThat(answer("whole.test", target)).isEqualTo("root " + target);
+    }
+
     /** Some programs read each of these as a path of another application. */
     @ParameterizedTest
     @ValueSource(
             strings = {
-                "/x/../api/y",
-                "/x/%2e%2e/api/y",
-                "/x/.%2E/api/y",
-                "/./api/y",
-                "/x//../api",
-                "/api/../other",
-                "/api/..",
                 "/api/..;/other",
                 "/api/..;x=1/other",
                 "/api/..%3bx/other",
@@ -200,7 +218,7 @@ class RoutingTest {
                 .route("whole.test", "/", "api"));
 
         assertThat(answer("h.test", "///api//other?q=//")).isEqualTo("ok");
-        assertThat(api.next().head().startLine()).isEqualTo("GET /api//other?q=// HTTP/1.1");
+        assertThat(api.next().head().startLine()).isEqualTo("GET /api/other?q=// HTTP/1.1");
         assertThat(answer("h.test", "//.well-known/acme-challenge/x")).isEqualTo("ok");
         assertThat(api.next().head().startLine()).isEqualTo("GET /.well-known/acme-challenge/x HTTP/1.1");
         assertThat(answer("whole.test", "//api/other")).isEqualTo("ok");

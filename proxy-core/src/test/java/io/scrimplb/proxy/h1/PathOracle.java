@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.h1.H1UnderTest.Verdict;
-import io.scrimplb.proxy.http.NormalisedPath;
+import io.scrimplb.proxy.http.RequestPath;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -14,13 +14,11 @@ import java.util.regex.Pattern;
 
 /**
  * Compares the path that the proxy uses for routing with a simple implementation of RFC 3986: decode percent-encoding once, then
- * remove empty segments and dot segments. The result must not depend on earlier paths or on the position in the array.
+ * remove empty segments and dot segments. The result must not depend on the position in the array.
  */
 final class PathOracle {
     private static final Pattern PATH = Pattern.compile("/[\\x21\\x22\\x24-\\x3e\\x40-\\x7e]*");
     private static final Pattern ENCODED = Pattern.compile("%([0-9A-Fa-f]{2})?");
-
-    private final NormalisedPath used = new NormalisedPath();
 
     /** @return UNFINISHED if it is no path */
     Verdict check(byte[] bytes) {
@@ -30,9 +28,12 @@ final class PathOracle {
         }
         Optional<String> expected = reference(path);
         byte[] before = ("GET " + path + "%2e/../%zz?/..").getBytes(ISO_8859_1);
-        for (NormalisedPath normalised : List.of(used, new NormalisedPath())) {
-            assertThat(normalise(normalised, before.clone(), 4, bytes.length)).isEqualTo(expected);
-            assertThat(normalise(normalised, bytes.clone(), 0, bytes.length)).isEqualTo(expected);
+        assertThat(normalise(before, 4, bytes.length)).isEqualTo(expected);
+        assertThat(normalise(bytes, 0, bytes.length)).isEqualTo(expected);
+        RequestPath forwarded = RequestPath.of(path).normalised();
+        if (expected.isPresent()) {
+            assertThat(forwarded.text()).hasSizeLessThanOrEqualTo(path.length());
+            assertThat(forwarded.normalised().text()).isEqualTo(forwarded.text());
         }
         expected.ifPresent(result -> {
             assertThat(result).startsWith("/").doesNotContain("//");
@@ -41,12 +42,10 @@ final class PathOracle {
         return expected.isPresent() ? Verdict.ACCEPTED : Verdict.REFUSED;
     }
 
-    private static Optional<String> normalise(NormalisedPath path, byte[] in, int offset, int length) {
-        byte[] given = in.clone();
-        String fault = path.set(in, offset, length);
-        assertThat(in).as("the bytes that go out").isEqualTo(given);
-        return fault == null
-                ? Optional.of(new String(path.bytes(), path.offset(), path.length(), ISO_8859_1))
+    private static Optional<String> normalise(byte[] in, int offset, int length) {
+        return RequestPath.fault(in, offset, offset + length) == null
+                ? Optional.of(RequestPath.of(new String(in, offset, length, ISO_8859_1))
+                        .decoded())
                 : Optional.empty();
     }
 

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.routing;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.routing.RouteTable.ListedRoute;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -116,7 +117,7 @@ final class RouteTableTest {
             List<String> prefixes = new ArrayList<>();
             for (int i = random.nextInt(12); i >= 0; i--) {
                 String path = path(random);
-                if (prefixes.stream().noneMatch(other -> PathIndex.bare(other).equals(PathIndex.bare(path)))) {
+                if (prefixes.stream().noneMatch(other -> RequestPath.bare(other).equals(RequestPath.bare(path)))) {
                     prefixes.add(path);
                 }
             }

@@ -8,8 +8,8 @@ import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.http.Cookies;
 import io.scrimplb.proxy.http.HeaderEdit;
 import io.scrimplb.proxy.http.LocalReply;
-import io.scrimplb.proxy.http.NormalisedPath;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -72,7 +72,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
         if (answering.isEmpty()) {
             return null;
         }
-        String path = NormalisedPath.of(ParsedRequest.of(request).head());
+        String path = ParsedRequest.of(request).head().path().decodedText();
         for (Answering one : answering) {
             if (isWithin(path, one.paths())) {
                 return one;
@@ -83,7 +83,7 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
 
     static boolean isWithin(String path, List<String> prefixes) {
         for (String prefix : prefixes) {
-            if (path.startsWith(prefix) && (path.length() == prefix.length() || path.charAt(prefix.length()) == '/')) {
+            if (RequestPath.isWithin(path, prefix, false)) {
                 return true;
             }
         }
@@ -136,6 +136,12 @@ record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> an
     @Override
     public Protection protection() {
         return Protection.ACCESS;
+    }
+
+    /** It would remove the identity that the filters of the other application have established. */
+    @Override
+    public boolean appliesToRewrittenRequests() {
+        return false;
     }
 
     @Override

@@ -42,7 +42,8 @@ final class ForwardLogin implements Login {
     private static final String SET_COOKIE = "Set-Cookie";
 
     /** The service may have rules for paths, and would read this one differently from the application. */
-    private static final LocalReply DOT_SEGMENT = LocalReply.ambiguousPath("the path has a dot segment");
+    private static final LocalReply DOT_SEGMENT =
+            LocalReply.ambiguousPath("some programs would find a dot segment or a host in the path");
 
     private final LoginConfig config;
     private final LoginConfig.Forward service;
@@ -85,7 +86,7 @@ final class ForwardLogin implements Login {
     @Override
     public @Nullable LocalReply check(AuthSpec rule, FilteredRequest filtered) {
         ParsedRequest request = ParsedRequest.of(filtered);
-        if (request.hasDotSegment()) {
+        if (request.head().path().mayLoseSegments()) {
             return DOT_SEGMENT;
         }
 

@@ -37,6 +37,12 @@ record LoginFilter(AuthSpec rule, LoginConfig config, Login login) implements Re
         return config.covers(head.text(head.hostStart, head.hostEnd).toLowerCase(Locale.ROOT));
     }
 
+    /** A service for forward auth may have rules for paths. */
+    @Override
+    public boolean readsPath() {
+        return config.kind() instanceof LoginConfig.Forward;
+    }
+
     @Override
     public Protection protection() {
         return Protection.ACCESS;

@@ -3,6 +3,7 @@ package io.scrimplb.app.local.files;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
+import io.scrimplb.proxy.spec.LocalContent;
 import java.net.InetAddress;
 import java.util.LinkedHashMap;
 import java.util.Locale;
@@ -23,9 +24,9 @@ final class CgiVariables {
 
     private CgiVariables() {}
 
-    /** All but CONTENT_LENGTH, which is known when the body has arrived. */
+    /** All but CONTENT_LENGTH, which is known when the body has arrived. The query has its question mark, or is empty. */
     static Map<String, String> of(
-            HttpRequest request, RequestPath target, Resolver.Script script, String root, InetAddress peer) {
+            HttpRequest request, String query, Resolver.Script script, String root, InetAddress peer) {
         HttpHeaders headers = request.headers();
         boolean https = first(headers, "X-Forwarded-Proto").orElse("").equalsIgnoreCase("https");
         Map<String, String> variables = new LinkedHashMap<>();
@@ -43,8 +44,7 @@ final class CgiVariables {
         }
         variables.put("REQUEST_METHOD", request.method().name());
         variables.put("REQUEST_URI", request.uri());
-        variables.put(
-                "QUERY_STRING", target.query().isEmpty() ? "" : target.query().substring(1));
+        variables.put("QUERY_STRING", query.isEmpty() ? "" : query.substring(1));
         variables.put("DOCUMENT_ROOT", root);
         variables.put("DOCUMENT_URI", script.file().path() + script.pathInfo());
         variables.put("SCRIPT_NAME", script.file().path());
@@ -57,7 +57,9 @@ final class CgiVariables {
         variables.put("CONTENT_TYPE", headers.get(HttpHeaderNames.CONTENT_TYPE, ""));
         for (Map.Entry<String, String> line : headers) {
             String name = line.getKey().toLowerCase(Locale.ROOT);
-            if (SAFE_NAME.matcher(name).matches() && !DROPPED.contains(name)) {
+            if (SAFE_NAME.matcher(name).matches()
+                    && !DROPPED.contains(name)
+                    && !name.equalsIgnoreCase(LocalContent.FILE_HEADER)) {
                 String separator = name.equals("cookie") ? "; " : ", ";
                 variables.merge(
                         "HTTP_" + name.toUpperCase(Locale.ROOT).replace('-', '_'),

@@ -5,6 +5,7 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpUtil;
 import io.scrimplb.app.local.files.DocumentRoot.Entry;
+import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.time.temporal.ChronoUnit;

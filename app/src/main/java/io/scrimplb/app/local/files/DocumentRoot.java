@@ -2,7 +2,9 @@ package io.scrimplb.app.local.files;
 
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.config.schema.ContainedFile;
+import io.scrimplb.proxy.http.RequestPath;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.channels.FileChannel;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
@@ -21,6 +23,8 @@ import java.util.regex.Pattern;
 /**
  * The directory of an application during one request. Finds and opens only what is inside it. It is located again for each request, so a
  * deployment can replace it, or the link that leads to it.
+ *
+ * <p>File names are bytes, whatever the locale of the process is, so each character of a path stands for one byte.
  */
 final class DocumentRoot {
 
@@ -63,18 +67,18 @@ final class DocumentRoot {
 
     /** The bytes of its path. */
     String path() {
-        return RequestPath.bytesOf(root);
+        return bytesOf(root);
     }
 
     /**
      * Looks for a file or directory. A link that leads out, or to a hidden name, looks the same as one that leads nowhere.
      *
-     * @param path as in {@link RequestPath}
+     * @param path as in {@link RequestPath#decoded}
      */
     Optional<Entry> find(String path) throws IOException {
         try {
-            Path real = RequestPath.resolve(root, path).toRealPath();
-            if (!real.startsWith(root) || (isHidden(real) && !RequestPath.isHidden(path))) {
+            Path real = resolve(root, path).toRealPath();
+            if (!real.startsWith(root) || (isHidden(real) && !isHidden(path))) {
                 return Optional.empty();
             }
             BasicFileAttributes attributes =
@@ -90,18 +94,17 @@ final class DocumentRoot {
 
     private boolean isHidden(Path real) {
         String below = "/" + root.relativize(real);
-        return RequestPath.isHidden(below)
-                && RequestPath.isHidden(CONFIG_MAP.matcher(below).replaceFirst(""));
+        return isHidden(below) && isHidden(CONFIG_MAP.matcher(below).replaceFirst(""));
     }
 
     /** Whether there is a link between the root and an entry. */
     boolean isLinked(Entry entry) {
-        return !entry.real().equals(RequestPath.resolve(root, entry.path()));
+        return !entry.real().equals(resolve(root, entry.path()));
     }
 
     /** As {@link #find}, for a regular file. Quicker if it is missing. */
     Optional<Entry> findFile(String path) throws IOException {
-        return Files.isRegularFile(RequestPath.resolve(root, path))
+        return Files.isRegularFile(resolve(root, path))
                 ? find(path).filter(entry -> !entry.isDirectory())
                 : Optional.empty();
     }
@@ -116,12 +119,46 @@ final class DocumentRoot {
         List<String> names = new ArrayList<>();
         try (DirectoryStream<Path> files = ContainedFile.openDirectory(base, directory.real())) {
             for (Iterator<Path> each = files.iterator(); each.hasNext() && names.size() < most; ) {
-                String path = RequestPath.bytesOf(each.next());
+                String path = bytesOf(each.next());
                 names.add(path.substring(path.lastIndexOf('/') + 1));
             }
         } catch (DirectoryIteratorException e) {
             throw new IOException(e);
         }
         return names;
+    }
+
+    /** The file with this path below a directory. */
+    static Path resolve(Path directory, String path) {
+        Path absolute = isAscii(path) ? Path.of(path) : Path.of(URI.create("file://" + RequestPath.encode(path)));
+        int names = absolute.getNameCount();
+        return names == 0 ? directory : directory.resolve(absolute.subpath(0, names));
+    }
+
+    /** Whether a segment begins with a dot, except for the one of RFC 8615. */
+    static boolean isHidden(String path) {
+        for (int at = path.indexOf("/."); at >= 0; at = path.indexOf("/.", at + 1)) {
+            if (!path.startsWith("/.well-known/", at) && !path.substring(at).equals("/.well-known")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    /** The bytes of an absolute path. Java gives them only by way of a URI. */
+    private static String bytesOf(Path file) {
+        String text = file.toString();
+        return isAscii(text)
+                ? text
+                : RequestPath.bare(RequestPath.decode(file.toUri().getRawPath()));
+    }
+
+    private static boolean isAscii(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) >= 0x80) {
+                return false;
+            }
+        }
+        return true;
     }
 }

@@ -9,6 +9,7 @@ import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.util.AsciiString;
 import io.scrimplb.app.local.files.DocumentRoot.Entry;
+import io.scrimplb.proxy.spec.LocalContent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -85,6 +86,7 @@ public final class FileCache {
             Map.Entry<CharSequence, CharSequence> line = lines.next();
             if (HttpHeaderNames.ACCEPT_ENCODING.contentEqualsIgnoreCase(line.getKey())
                     || HttpHeaderNames.RANGE.contentEqualsIgnoreCase(line.getKey())
+                    || AsciiString.contentEqualsIgnoreCase(LocalContent.FILE_HEADER, line.getKey())
                     || AsciiString.regionMatchesAscii(line.getKey(), true, 0, "if-", 0, 3)) {
                 key.append('\n').append(line.getKey()).append(':').append(line.getValue());
             }
@@ -166,10 +168,10 @@ public final class FileCache {
             List<Stamp> stamps = new ArrayList<>();
             try {
                 for (int slash = 0; slash >= 0; slash = path.indexOf('/', slash + 1)) {
-                    stamps.add(Stamp.of(RequestPath.resolve(root, path.substring(0, slash + 1))));
+                    stamps.add(Stamp.of(DocumentRoot.resolve(root, path.substring(0, slash + 1))));
                 }
                 for (Entry source : sources) {
-                    Stamp stamp = Stamp.of(RequestPath.resolve(root, source.path()));
+                    Stamp stamp = Stamp.of(DocumentRoot.resolve(root, source.path()));
                     if (!Objects.equals(
                             stamp.attributes().get("fileKey"),
                             source.attributes().fileKey())) {

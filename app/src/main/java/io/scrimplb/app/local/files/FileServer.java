@@ -5,17 +5,22 @@ import io.netty.channel.ChannelOption;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.local.server.ApplicationProblem;
 import io.scrimplb.app.local.server.HiddenHomes;
 import io.scrimplb.app.local.server.LocalServer;
 import io.scrimplb.app.process.Problem;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.seed.io.FailureLog;
 import io.scrimplb.seed.io.IoErrorText;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
@@ -78,8 +83,8 @@ public final class FileServer implements LocalServer {
     }
 
     private void resolve(HttpRequest request, FileConnection client, FileCache.Lookup lookup) {
-        Optional<RequestPath> target = RequestPath.parse(request.uri());
-        if (target.isEmpty()) {
+        Optional<String> decoded = decodedPath(request.uri());
+        if (decoded.isEmpty()) {
             client.respond(Response.of(HttpResponseStatus.BAD_REQUEST));
             return;
         }
@@ -93,16 +98,51 @@ public final class FileServer implements LocalServer {
         }
         try {
             Resolver resolver = new Resolver(settings, root);
-            Resolver.Answer answer = resolver.resolve(target.get().path());
-            if (answer instanceof Resolver.Script script) {
-                run(request, CgiVariables.of(request, target.get(), script, root.path(), client.peer()), client);
+            String path = decoded.get();
+            Resolver.Answer answer = resolver.resolve(path);
+            Optional<Response> aboutSubstitute = checkSubstitute(request, Resolver.substitute(path, answer));
+            if (aboutSubstitute.isPresent()) {
+                client.respond(aboutSubstitute.get());
+            } else if (answer instanceof Resolver.Script script) {
+                run(
+                        request,
+                        CgiVariables.of(request, query(request.uri()), script, root.path(), client.peer()),
+                        client);
             } else {
-                client.respond(respond(request, target.get(), answer, root, resolver, lookup));
+                client.respond(respond(request, path, answer, root, resolver, lookup));
             }
             ofDisk.clear();
         } catch (IOException e) {
             client.respond(failure(e));
         }
+    }
+
+    /** Empty if the target is no path, has a bad escape or a zero byte, or climbs above the root. */
+    static Optional<String> decodedPath(String target) {
+        String path = target.substring(0, target.length() - query(target).length());
+        boolean valid = path.startsWith("/")
+                && path.indexOf(0) < 0
+                && RequestPath.fault(path.getBytes(StandardCharsets.ISO_8859_1), 0, path.length()) == null;
+        return valid ? Optional.of(RequestPath.of(path).decoded()) : Optional.empty();
+    }
+
+    /** The query with its question mark; may be empty. */
+    private static String query(String target) {
+        int question = target.indexOf('?');
+        return question < 0 ? "" : target.substring(question);
+    }
+
+    /** Obeys {@link LocalContent#FILE_HEADER}. Returns empty if the request is served as usual. */
+    private static Optional<Response> checkSubstitute(HttpRequest request, String substitute) {
+        String checked = request.headers().get(LocalContent.FILE_HEADER);
+        if (LocalContent.QUESTION.equals(checked)) {
+            HttpResponse head = Response.head(HttpResponseStatus.NO_CONTENT);
+            head.headers().set(LocalContent.FILE_HEADER, substitute).set(HttpHeaderNames.CACHE_CONTROL, "no-store");
+            return Optional.of(new Response(head, List.of(), () -> {}));
+        }
+        boolean allowed =
+                checked == null || checked.equals(substitute) || substitute.equals(LocalContent.NO_SUBSTITUTE);
+        return allowed ? Optional.empty() : Optional.of(Response.of(HttpResponseStatus.SERVICE_UNAVAILABLE));
     }
 
     private void run(HttpRequest request, Map<String, String> variables, FileConnection client) throws IOException {
@@ -119,7 +159,7 @@ public final class FileServer implements LocalServer {
 
     private Response respond(
             HttpRequest request,
-            RequestPath target,
+            String path,
             Resolver.Answer answer,
             DocumentRoot root,
             Resolver resolver,
@@ -132,7 +172,7 @@ public final class FileServer implements LocalServer {
         if (answer instanceof Resolver.AddSlash) {
             // After 301, a client would repeat a POST as a GET.
             return Response.of(reads ? HttpResponseStatus.MOVED_PERMANENTLY : HttpResponseStatus.PERMANENT_REDIRECT)
-                    .with(HttpHeaderNames.LOCATION, RequestPath.encode(target.path()) + "/" + target.query());
+                    .with(HttpHeaderNames.LOCATION, RequestPath.encode(path) + "/" + query(request.uri()));
         }
         if (!reads) {
             return Response.of(HttpResponseStatus.METHOD_NOT_ALLOWED).with(HttpHeaderNames.ALLOW, "GET, HEAD");
@@ -144,7 +184,7 @@ public final class FileServer implements LocalServer {
         FileResponses responses = new FileResponses(root, resolver, request.headers(), multiparts);
         Response response = responses.of(file);
         // The fallback and the target of a link depend on directories that the cache does not check.
-        String ownPath = target.path().endsWith("/") ? target.path() + file.name() : target.path();
+        String ownPath = path.endsWith("/") ? path + file.name() : path;
         if (file.path().equals(ownPath) && responses.sources().stream().noneMatch(root::isLinked)) {
             lookup.keep(response, settings.dir(), responses.sources());
         }

@@ -3,6 +3,8 @@ package io.scrimplb.app.local.files;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.local.files.DocumentRoot.Entry;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.spec.LocalContent;
 import java.io.IOException;
 import java.util.Optional;
 import java.util.regex.Pattern;
@@ -43,13 +45,13 @@ final class Resolver {
         this.root = root;
     }
 
-    /** @param path as in {@link RequestPath} */
+    /** @param path as in {@link RequestPath#decoded} */
     Answer resolve(String path) throws IOException {
         Optional<Answer> script = settings.php().isPresent() ? script(path) : Optional.empty();
         if (script.isPresent()) {
             return script.get();
         }
-        if (RequestPath.isHidden(path)) {
+        if (DocumentRoot.isHidden(path)) {
             return NOT_FOUND;
         }
         Optional<Entry> found = root.find(path);
@@ -59,12 +61,23 @@ final class Resolver {
         return found.get().isDirectory() ? directory(found.get()) : file(found.get(), "");
     }
 
+    /** The percent-encoded path of the index file or fallback that answers in place of a path; else {@link LocalContent#NO_SUBSTITUTE}. */
+    static String substitute(String path, Answer answer) {
+        String served = path;
+        if (answer instanceof StaticFile file) {
+            served = file.file().path();
+        } else if (answer instanceof Script script) {
+            served = script.file().path() + script.pathInfo();
+        }
+        return served.equals(path) ? LocalContent.NO_SUBSTITUTE : RequestPath.encode(served);
+    }
+
     /** The first segment that ends in .php and is no directory has to be the script. So {@code /picture.jpg/x.php} runs nothing. */
     private Optional<Answer> script(String path) throws IOException {
         String segments = path + "/";
         for (int at = segments.indexOf(SCRIPT + "/"); at >= 0; at = segments.indexOf(SCRIPT + "/", at + 1)) {
             String name = path.substring(0, at + SCRIPT.length());
-            Optional<Entry> found = RequestPath.isHidden(name) ? Optional.empty() : root.find(name);
+            Optional<Entry> found = DocumentRoot.isHidden(name) ? Optional.empty() : root.find(name);
             if (found.isEmpty()) {
                 return Optional.of(NOT_FOUND);
             }
@@ -114,7 +127,7 @@ final class Resolver {
 
     /** Whether a client may see the bytes of a file, or the names in a directory. */
     boolean maySend(Entry entry) {
-        return !RequestPath.isHidden(entry.path())
+        return !DocumentRoot.isHidden(entry.path())
                 && (entry.isDirectory() || !(isSource(entry.name()) || isSource(entry.realName())));
     }
 

@@ -10,6 +10,7 @@ import io.scrimplb.membership.Branch;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.RespondSpec;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -152,6 +153,7 @@ record Offer(
      * @param listenPort the port that it asks for; null for the default
      * @param branch what is behind it if the source is a child in a tree; else null
      * @param endpointName as {@link Application#endpointName}; empty for a static backend
+     * @param content the directory or Unix socket behind its endpoint; empty for an application that listens itself
      */
     record Terms(
             int weight,
@@ -162,7 +164,8 @@ record Offer(
             @Nullable String written,
             @Nullable Integer listenPort,
             @Nullable Branch branch,
-            String endpointName) {
+            String endpointName,
+            Optional<LocalContent> content) {
         private static final String CONNECTION = "backend-tls, proxy-protocol or hsts";
 
         /** Keys of the settings that differ and hold for the whole application. Related ones count as one. */

@@ -12,6 +12,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.wire.ApplicationRules;
 import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.PathPrefix;
 import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
@@ -141,7 +142,8 @@ final class OfferValidator {
                         own,
                         application.listenPort(),
                         branch,
-                        application.endpointName()),
+                        application.endpointName(),
+                        content(application.options())),
                 refusals);
     }
 
@@ -203,8 +205,14 @@ final class OfferValidator {
                         own,
                         application.listenPort(),
                         null,
-                        ""),
+                        "",
+                        content(application.options())),
                 refusals);
+    }
+
+    private static Optional<LocalContent> content(ApplicationOptions options) {
+        return Optional.ofNullable(options.content())
+                .map(content -> new LocalContent(content.id(), content.substitutes()));
     }
 
     /**

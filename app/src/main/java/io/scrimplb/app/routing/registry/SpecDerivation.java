@@ -353,7 +353,8 @@ final class SpecDerivation {
                         offer.terms().version().text(),
                         Optional.ofNullable(branch).map(SpecDerivation::child),
                         ownCheck,
-                        offer.terms().endpointName()));
+                        offer.terms().endpointName(),
+                        offer.terms().content()));
             }
         }
         endpoints.sort(ENDPOINT_ORDER);

@@ -190,7 +190,7 @@ final class ForwardAuthTest {
 
         assertThat(site.get(APP + "//evil.test/?a=b&rd=x", "Accept: text/html,*/*")
                         .values("Location"))
-                .containsExactly("/oauth2/start?rd=http%3A%2F%2Fapp.example.com%2F%2Fevil.test%2F%3Fa%3Db%26rd%3Dx");
+                .containsExactly("/oauth2/start?rd=http%3A%2F%2Fapp.example.com%2Fevil.test%2F%3Fa%3Db%26rd%3Dx");
         assertThat(site.get(APP + "/", "Accept: application/json").status()).isEqualTo(401);
     }
 
@@ -604,8 +604,7 @@ final class ForwardAuthTest {
 
     /** The login lets /public pass. Envoy: CVE-2019-9901, CVE-2021-29492, CVE-2021-32779, CVE-2026-73551. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {"/../admin", "/%2e%2e/admin", "%2F..%2Fadmin", "/..;a=b/admin", "/..%5Cadmin", "/x#/../admin"})
+    @ValueSource(strings = {"%2F..%2Fadmin", "/..;a=b/admin", "/..%5Cadmin", "/x#/../admin"})
     void noPathLeavesAnOpenDirectory(String rest) throws IOException {
         answers = exchange -> LocalHttp.text(
                 exchange,
@@ -615,6 +614,16 @@ final class ForwardAuthTest {
         assertThat(site.get(APP + "/public" + rest).status()).isEqualTo(400);
         assertThat(site.get(APP + "/api" + rest).status()).isIn(400, 401);
         assertThat(site.served).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/public/../admin", "/public/%2e%2e/admin", "/api/../admin", "//%61dmin"})
+    void theLoginAndTheApplicationGetTheSameNormalisedPath(String target) throws IOException {
+        answers = exchange -> LocalHttp.text(exchange, 200, "");
+
+        assertThat(site.get(APP + target).status()).isEqualTo(200);
+        assertThat(lastAsked().values("X-Forwarded-Uri")).containsExactly("/admin");
+        assertThat(site.last().target()).isEqualTo("/admin");
     }
 
     /** The skip rules of oauth2-proxy saw the query (CVE-2025-54576) and the fragment (CVE-2026-41059). */

@@ -118,6 +118,21 @@ final class FileServerTest {
     }
 
     @Test
+    void namesTheFileThatWouldAnswerAndUsesNoOtherSubstituteThanTheOneThatWasChecked() throws IOException {
+        int port = site.serve(site.settings(Optional.of("/index.html"), false, Optional.empty()));
+
+        assertThat(ask(port, "GET /users/7", "Scrimp-File: ?").header("scrimp-file"))
+                .isEqualTo("/index.html");
+        assertThat(ask(port, "GET /docs/", "Scrimp-File: ?").header("scrimp-file"))
+                .isEqualTo("/docs/index.html");
+        assertThat(ask(port, "GET /a.txt", "Scrimp-File: ?").header("scrimp-file"))
+                .isEqualTo("none");
+        assertThat(ask(port, "GET /users/7", "Scrimp-File: /index.html").body()).isEqualTo("home");
+        assertThat(ask(port, "GET /users/7", "Scrimp-File: none").status()).isEqualTo(503);
+        assertThat(ask(port, "GET /docs/", "Scrimp-File: /index.html").status()).isEqualTo(503);
+    }
+
+    @Test
     void aRedirectToADirectoryStaysOnThisHostAndKeepsTheQuery() throws IOException {
         site.write("evil.test/index.html", "x");
         site.write("\\a b\r\n/index.html", "x");

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.local.TestSite;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.testing.TestSize;
 import java.io.IOException;
 import java.io.InputStream;
@@ -94,20 +95,20 @@ final class PathMappingFuzzTest {
             site.link("picture.php", "a.txt");
             for (int round = 0; round < TestSize.of(20_000, 400_000); round++) {
                 String target = target(random);
-                Optional<RequestPath> parsed = RequestPath.parse(target);
+                Optional<String> parsed = FileServer.decodedPath(target);
                 if (parsed.isEmpty()) {
                     continue;
                 }
-                String path = parsed.get().path();
+                String path = parsed.get();
                 String description = "seed " + seed + ": " + target;
                 assertThat(path)
                         .as(description)
                         .startsWith("/")
                         .doesNotContain("//", "/./", "/../", "\0")
                         .doesNotEndWith("/..");
-                assertThat(RequestPath.parse(RequestPath.encode(path)))
+                assertThat(FileServer.decodedPath(RequestPath.encode(path)))
                         .as(description)
-                        .contains(new RequestPath(path, ""));
+                        .contains(path);
                 LocalTarget.Directory settings = site.settings(
                         Optional.of("/index.html").filter(any -> random.nextBoolean()),
                         random.nextBoolean(),

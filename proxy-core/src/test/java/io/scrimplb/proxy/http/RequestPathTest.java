@@ -1,12 +1,9 @@
-package io.scrimplb.proxy.routing;
+package io.scrimplb.proxy.http;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.scrimplb.proxy.http.NormalisedPath;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -15,10 +12,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Whatever server software an application uses, it never gets a path that it reads as another application's. */
-final class AmbiguousPathsTest {
+/** Whatever server software an application uses, it reads a path in one of the ways that the proxy has checked. */
+final class RequestPathTest {
     private static final long SEED = 20261218;
-    private static final String HOST = "a.test";
 
     /** Parts of the tested paths, unusual spellings first. */
     private static final List<String> PIECES = List.of(
@@ -57,6 +53,7 @@ final class AmbiguousPathsTest {
             "a/b",
             "a/c");
 
+    private static final Pattern REPEATED_SLASHES = Pattern.compile("//+");
     private static final Pattern ENCODED = Pattern.compile("%([0-9A-Fa-f]{2})");
 
     /** Ways to read a path, each used by existing software. */
@@ -65,7 +62,7 @@ final class AmbiguousPathsTest {
             Map.entry("resolves, then decodes (Go)", path -> decoded(resolved(path))),
             Map.entry(
                     "leaves encoded slashes alone (Spring, Jetty)",
-                    path -> decoded(resolved(path.replaceAll("(?i)%2f", "\u0001")))),
+                    path -> decoded(resolved(path.replaceAll("%(2[fF])", "%25$1")))),
             Map.entry("takes parameters away first (Tomcat)", path -> resolved(decoded(path.replaceAll(";[^/]*", "")))),
             Map.entry(
                     "takes parameters away last", path -> resolved(decoded(path).replaceAll(";[^/]*", ""))),
@@ -112,72 +109,38 @@ final class AmbiguousPathsTest {
         return "/" + String.join("/", kept);
     }
 
-    private static RouteTable table(Random random, boolean many) {
-        Map<String, Map<String, Route>> hosts = new HashMap<>();
-        for (String host : List.of(HOST, "*.test", "*")) {
-            Map<String, Route> paths = new HashMap<>();
-            for (String prefix : List.of("/", "/a", "/b", "/a/b", "/a/b/c", "/c/a")) {
-                if (random.nextInt(3) == 0) {
-                    paths.put(prefix, Tables.route(host + prefix));
-                }
-            }
-            for (int i = 0; many && i <= PathList.MOST; i++) {
-                paths.put("/many/" + i, Tables.route(host + "/many/" + i));
-            }
-            hosts.put(host, paths);
-        }
-        return Tables.empty().with(hosts);
-    }
-
-    private static String route(RouteTable table, String path) {
-        byte[] host = HOST.getBytes(US_ASCII);
-        byte[] bytes = path.getBytes(ISO_8859_1);
-        Route route = table.match(host, 0, host.length, bytes, 0, bytes.length);
-        return route == null ? "none" : route.upstream().name();
+    private static String withoutEmptySegments(String path) {
+        return RequestPath.bare(REPEATED_SLASHES.matcher(path).replaceAll("/"));
     }
 
     @Test
-    void noProgramReadsAPathOfAnotherApplicationInWhatItGets() {
+    void theReadingsOfAPathCoverEveryProgram() {
         Random random = new Random(SEED);
-        NormalisedPath normalised = new NormalisedPath();
-        AmbiguousPaths readings = new AmbiguousPaths();
-        byte[] host = HOST.getBytes(US_ASCII);
-        int passed = 0;
-        int refused = 0;
-        RouteTable table = Tables.empty();
-        for (int round = 0; round < 30_000; round++) {
-            if (round % 50 == 0) {
-                table = table(random, round % 100 == 0);
-            }
+        int checked = 0;
+        for (int round = 0; round < 10_000; round++) {
             StringBuilder made = new StringBuilder("/");
             for (int i = random.nextInt(8); i >= 0; i--) {
                 made.append(PIECES.get(random.nextInt(PIECES.size())));
             }
-            // The router merges the leading slashes.
-            String path = made.toString().replaceAll("^/+", "/");
-            byte[] bytes = path.getBytes(US_ASCII);
-            if (normalised.set(bytes, 0, bytes.length) != null) {
+            if (RequestPath.fault(made.toString().getBytes(US_ASCII), 0, made.length()) != null) {
                 continue;
             }
-            byte[] head = (HOST + path).getBytes(US_ASCII);
-            boolean fine = normalised.isPlain()
-                    || readings.fault(head, host.length, bytes.length, 0, host.length, table) == null;
-            if (!fine) {
-                refused++;
-                assertThat(table.isDivided(host, 0, host.length)).as(path).isTrue();
+            RequestPath sent = RequestPath.of(made.toString());
+            RequestPath path = random.nextBoolean() ? sent : sent.normalised();
+            if (path.anyReading(reading -> false)) {
+                // It has too many readings, and so it is refused.
                 continue;
             }
-            passed++;
-            String read = new String(normalised.bytes(), normalised.offset(), normalised.length(), ISO_8859_1);
-            String found = route(table, read);
+            checked++;
+            assertThat(path.anyReading(path.decoded()::equals)).as(path.text()).isTrue();
             for (Map.Entry<String, UnaryOperator<String>> program : PROGRAMS.entrySet()) {
-                String seen = program.getValue().apply(path);
-                assertThat(route(table, seen))
-                        .as("seed %d, round %d: %s, for one that %s", SEED, round, path, program.getKey())
-                        .isEqualTo(found);
+                String seen = withoutEmptySegments(program.getValue().apply(path.text()));
+                assertThat(path.anyReading(
+                                reading -> withoutEmptySegments(reading).equals(seen)))
+                        .as("seed %d: %s is %s for a program that %s", SEED, path.text(), seen, program.getKey())
+                        .isTrue();
             }
         }
-        assertThat(passed).isGreaterThan(3_000);
-        assertThat(refused).isGreaterThan(3_000);
+        assertThat(checked).isGreaterThan(9_000);
     }
 }

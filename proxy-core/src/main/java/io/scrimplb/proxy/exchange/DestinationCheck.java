@@ -1,0 +1,193 @@
+package io.scrimplb.proxy.exchange;
+
+import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.filter.FilteredRequest;
+import io.scrimplb.proxy.filter.ParsedRequest;
+import io.scrimplb.proxy.filter.RequestFilter;
+import io.scrimplb.proxy.filter.RewrittenTarget;
+import io.scrimplb.proxy.filter.Subrequest;
+import io.scrimplb.proxy.http.HeaderEdit;
+import io.scrimplb.proxy.http.HttpHeader;
+import io.scrimplb.proxy.http.LocalReply;
+import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
+import io.scrimplb.proxy.routing.Route;
+import io.scrimplb.proxy.routing.RouteTable;
+import io.scrimplb.proxy.spec.LocalContent;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies protection to the place where a request ends up, after it has passed the filters of its route. That destination differs from the
+ * requested path after a rewrite, and if an index file or a fallback answers. It is protected by the filters of the route, and by those of
+ * a sibling: the application that has the route for the destination, if it leads to the same program.
+ *
+ * <p>One for each such request; used on its event loop.
+ */
+final class DestinationCheck {
+    private static final Duration QUESTION_TIMEOUT = Duration.ofSeconds(30);
+
+    /** Segments of the longest prefix under which a sibling is looked for. Each costs a look-up for every reading of a destination. */
+    private static final int MAX_PREFIX_SEGMENTS = 8;
+
+    private final Route route;
+    private final RouteTable routes;
+
+    /** The path that the application gets, percent-encoded. */
+    private final String forwarded;
+
+    /** The filters that the request has to pass, each once. */
+    private final List<RequestFilter> filters = new ArrayList<>();
+
+    private int passed;
+
+    private DestinationCheck(Route route, RouteTable routes, ParsedRequest request, RequestPath path) {
+        this.route = route;
+        this.routes = routes;
+        this.forwarded = path.text();
+        add(protectionOf(path, request));
+        if (route.substitutes().stream().anyMatch(name -> isProtectedSubstitute(name, path, request))) {
+            filters.add(new FileQuestion());
+        }
+    }
+
+    /** Returns null, and allocates nothing, if the request cannot reach a protected destination by another path. */
+    static @Nullable DestinationCheck of(
+            Route route, RouteTable routes, ParsedRequest request, @Nullable RewrittenTarget target) {
+        FilterChain own = route.filters();
+        String rewritten = target == null ? null : target.path();
+        boolean hasSubstitutes = !route.substitutes().isEmpty();
+        RequestHead head = request.head();
+        boolean needed = own != null && own.protectsSomePaths() && (hasSubstitutes || own.rewritesPaths());
+        if (!needed && !((hasSubstitutes || rewritten != null) && routes.isDivided(head))) {
+            return null;
+        }
+        return new DestinationCheck(
+                route, routes, request, rewritten == null ? head.path() : RequestPath.of(rewritten));
+    }
+
+    /** The next filter that the request has to pass; null if it may be forwarded. */
+    @Nullable
+    RequestFilter next() {
+        return passed < filters.size() ? filters.get(passed++) : null;
+    }
+
+    /** Bytes of heap whose number a client can choose. */
+    int keptBytes() {
+        return forwarded.length();
+    }
+
+    private void add(List<RequestFilter> protection) {
+        protection.stream().filter(filter -> !filters.contains(filter)).forEach(filters::add);
+    }
+
+    /** The filters that protect a destination, except those that the request has passed on its route. */
+    private List<RequestFilter> protectionOf(RequestPath destination, ParsedRequest request) {
+        List<RequestFilter> found = new ArrayList<>();
+        if (route.filters() != null) {
+            route.filters().addSkippedProtection(request, destination, found);
+        }
+        RequestHead head = request.head();
+        if (routes.isDivided(head)) {
+            List<FilterChain> siblings = siblings(head, destination.decoded());
+            if (destination.anyReading(reading -> !siblings(head, reading).equals(siblings))) {
+                found.add(refused -> RequestPath.AMBIGUOUS);
+            } else {
+                siblings.forEach(sibling -> sibling.addAccessProtection(request, destination, found));
+            }
+        }
+        return found;
+    }
+
+    /**
+     * The filters of the siblings that have a route for a path of the program. The whole site may be served under a prefix, so the path is
+     * also looked up below the parent directories of the requested path.
+     */
+    private List<FilterChain> siblings(RequestHead head, String path) {
+        List<FilterChain> siblings = new ArrayList<>(0);
+        String requested = head.path().decoded();
+        int slash = 0;
+        for (int segments = 0; slash >= 0 && segments <= MAX_PREFIX_SEGMENTS; segments++) {
+            String prefix = requested.substring(0, slash);
+            Route other = routes.match(head, prefix + path);
+            if (other != null
+                    && other.filters() != null
+                    && other.filters().decidesAccess()
+                    && (prefix.isEmpty() || other.filters().mayRewrite(prefix + path, path))
+                    && isSibling(other, routes.match(head, prefix + "/"))) {
+                siblings.add(other.filters());
+            }
+            slash = requested.indexOf('/', slash + 1);
+        }
+        return siblings;
+    }
+
+    /** The program of an application without endpoints is not known. It counts if it closes a part of this application's site. */
+    private boolean isSibling(Route other, @Nullable Route ofSite) {
+        if (isOwn(other)) {
+            return false;
+        }
+        return other.upstream().endpoints().isEmpty()
+                ? isOwn(ofSite)
+                : other.upstream().sharesProgramWith(route.upstream());
+    }
+
+    private boolean isOwn(@Nullable Route other) {
+        return other != null && other.upstream().name().equals(route.upstream().name());
+    }
+
+    /** @param name see {@link LocalContent#substitutes} */
+    private boolean isProtectedSubstitute(String name, RequestPath path, ParsedRequest request) {
+        boolean isFallback = name.startsWith("/");
+        if (!isFallback && !path.decoded().endsWith("/")) {
+            return false;
+        }
+        String file = (isFallback ? "" : path.decoded()) + RequestPath.bytesOf(name);
+        return !filters.containsAll(protectionOf(RequestPath.of(RequestPath.encode(file)), request));
+    }
+
+    /**
+     * Asks the endpoint which file would answer, because only the endpoint sees the disk. The request then names that file, and the
+     * endpoint uses no other substitute, even if its disk has changed or another endpoint gets the request.
+     */
+    private final class FileQuestion implements RequestFilter {
+        @Override
+        public String name() {
+            return "files";
+        }
+
+        @Override
+        public @Nullable LocalReply apply(FilteredRequest request) {
+            List<HttpHeader> headers = List.of(
+                    new HttpHeader("Host", "localhost"),
+                    new HttpHeader(LocalContent.FILE_HEADER, LocalContent.QUESTION));
+            ParsedRequest.of(request)
+                    .ask(
+                            new Subrequest(route.upstream().name(), forwarded, headers, true, QUESTION_TIMEOUT, 0),
+                            answer -> resumed -> allow(answer, ParsedRequest.of(resumed)));
+            return null;
+        }
+
+        private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
+            String file = HttpHeader.first(answer.headers(), LocalContent.FILE_HEADER)
+                    .filter(named -> named.startsWith("/"))
+                    .orElse(null);
+            request.editRequest(HeaderEdit.set(
+                    LocalContent.FILE_HEADER, Objects.requireNonNullElse(file, LocalContent.NO_SUBSTITUTE)));
+            if (file != null) {
+                add(protectionOf(RequestPath.of(file), request));
+            }
+            return null;
+        }
+
+        @Override
+        public @Nullable LocalReply preview(FilteredRequest request) {
+            ParsedRequest.of(request)
+                    .explain(() -> "if an index file or the fallback answers, the filters for that file apply too");
+            return null;
+        }
+    }
+}

@@ -1,0 +1,300 @@
+package io.scrimplb.proxy.behaviour;
+
+import static io.scrimplb.proxy.behaviour.ConditionTest.condition;
+import static io.scrimplb.proxy.behaviour.ConditionTest.when;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.RawClient;
+import io.scrimplb.proxy.partners.RawResponse;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.Condition;
+import io.scrimplb.proxy.spec.ConditionalSpec;
+import io.scrimplb.proxy.spec.EndpointSpec;
+import io.scrimplb.proxy.spec.FilterSpec;
+import io.scrimplb.proxy.spec.HeaderEditSpec;
+import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RewriteSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The path that was checked is the path that is forwarded. The protecting filter here refuses everybody with 403. */
+class ProtectedPathsTest {
+    private static final FilterSpec NOBODY = new AllowSpec(List.of("192.0.2.0/24"));
+    private static final String PREFLIGHT = "Access-Control-Request-Method: GET";
+
+    @RegisterExtension
+    final ProxyFixture proxy = new ProxyFixture();
+
+    private final List<String> received = new CopyOnWriteArrayList<>();
+
+    /** Answers every method with the target that it got. */
+    private final HttpEndpoint endpoint = proxy.with(HttpEndpoint.start(exchange -> {
+        received.add(exchange.target());
+        exchange.send(
+                exchange.head().all("Range").isEmpty() ? 200 : 206,
+                exchange.target() + String.join("", exchange.head().all("X-Key")),
+                "Access-Control-Allow-Origin: *",
+                "Set-Cookie: session=private",
+                "Location: /private");
+    }));
+
+    private static FilterSpec unless(String parts) {
+        return new ConditionalSpec(Condition.ALWAYS, List.of(condition(parts)), NOBODY);
+    }
+
+    /** From a text such as {@code when paths=/admin}. */
+    private static FilterSpec protection(String rule) {
+        String[] words = rule.split(" ", 2);
+        return words[0].equals("when") ? when(words[1], NOBODY) : unless(words[1]);
+    }
+
+    /** From a text such as {@code paths=/old /new}, or {@code /a,/b /new} for all paths of the application. */
+    private static FilterSpec rewrite(String rule) {
+        String[] words = rule.split(" ");
+        if (words[0].startsWith("/")) {
+            return new RewriteSpec(List.of(words[0].split(",")), false, words[1], "");
+        }
+        Condition when = condition(words[0]);
+        return when(words[0], new RewriteSpec(when.paths(), when.paths().isEmpty(), words[1], ""));
+    }
+
+    private static UpstreamSpec application(String name, HttpEndpoint at, FilterSpec... filters) {
+        return new UpstreamSpec(name, BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec(at.address()))).with(filters);
+    }
+
+    private void start(FilterSpec... filters) {
+        proxy.start(SpecBuilder.webTo(endpoint.address()).filters(filters));
+    }
+
+    /** The target that the application gets, or the status of the refusal. */
+    private String outcome(String target, String... headers) throws IOException {
+        RawResponse response = proxy.client().get("a.test", target, headers);
+        return response.status() == 200 ? response.text() : Integer.toString(response.status());
+    }
+
+    private RawResponse options(String target, String... headers) throws IOException {
+        List<String> lines = new ArrayList<>(List.of("OPTIONS " + target + " HTTP/1.1", "Host: a.test"));
+        lines.addAll(List.of(headers));
+        return proxy.client().head(lines.toArray(String[]::new)).response();
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        unless paths=/api | //api/admin              | /api/admin
+        unless paths=/api | /admin/../api//a/./b?//. | /api/a/b?//.
+        unless paths=/api | /%61pi/%2e/%7Ea%2Fb%20c  | /api/~a%2Fb%20c
+        unless paths=/api | /api/x/..                | /api/
+        when paths=/admin | //x/admin                | /x/admin
+        when paths=/admin | /admin/%2E%2e/x          | /x
+        when suffixes=.db | //x//a                   | /x/a
+        when methods=PUT  | //x/../%61               | //x/../%61
+        """)
+    void theApplicationGetsTheFormThatWasCheckedIfAConditionReadsThePath(String rule, String sent, String got)
+            throws IOException {
+        start(protection(rule));
+
+        assertThat(outcome(sent)).isEqualTo(got);
+        assertThat(outcome("http://a.test" + sent)).isEqualTo(got);
+        assertThat(proxy.with(H2Client.connect(proxy.web()))
+                        .fetch("a.test", sent)
+                        .text())
+                .isEqualTo(got);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "/api/v4/projects/group%2Fproject/repository/files/src%2Fa%2Bb.c/raw",
+                "/api/files/docs%2F..%2FREADME",
+                "/api/dav/100%25%20done/%2541.txt",
+                "/api/dav/a%20%21%22%23%24%25%26%27%28%29%2A%2B%2C%2F%3A%3B%3C%3D%3E%3F%40%5B%5C%5D%5E%60%7B%7C%7D",
+                "/api/dav/.../a;b",
+                "/%25done.txt",
+                "/ad%2Fmin",
+                "/a%25"
+            })
+    void reservedCharactersPassUnchangedIfAllReadingsAgree(String target) throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .filters(when("paths=/admin", NOBODY))
+                .upstream("api", endpoint.address())
+                .route("*", "/api", "api"));
+
+        assertThat(outcome(target)).isEqualTo(target);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        /bucket/a//b%7E%2Bc%3D                    | Authorization: AWS4-HMAC-SHA256 Signature=0 | /bucket/a//b%7E%2Bc%3D
+        /bucket//a?X-Amz-Signature=0              | Accept: */*                                 | /bucket//a?X-Amz-Signature=0
+        /bucket/a%2Fb%25%20c?uploads&a=%2F        | Authorization: AWS key:0                    | /bucket/a%2Fb%25%20c?uploads&a=%2F
+        /bucket/a//b                              | Accept: */*                                 | /bucket/a/b
+        //bucket/admin                            | Authorization: AWS4-HMAC-SHA256 Signature=0 | /bucket/admin
+        /bucket//../admin                         | Authorization: AWS4-HMAC-SHA256 Signature=0 | 403
+        /%62ucket/a                               | Authorization: AWS4-HMAC-SHA256 Signature=0 | 400
+        """)
+    void aSignedRequestForS3KeepsItsBytesButOpensNothing(String sent, String header, String got) throws IOException {
+        start(unless("paths=/bucket"));
+
+        assertThat(outcome(sent, header)).isEqualTo(got);
+    }
+
+    @Test
+    void aPathWithTooManyReadingsIsRefusedOnlyBehindAPathRule() throws IOException {
+        String target = "/x/%" + "25".repeat(100) + "41";
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .upstream(application("ruled", endpoint, when("paths=/admin", NOBODY)))
+                .route("a.test", "/", "ruled"));
+
+        assertThat(outcome(target)).isEqualTo("400");
+        assertThat(proxy.client().get("b.test", target).text()).isEqualTo(target);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        when paths=/admin        | paths=/old /            | /old/admin      | 403
+        when paths=/admin        | paths=/old /            | /old/x          | /x
+        when paths=/admin        | paths=/old /            | /old/%5cx/admin | 400
+        when paths=/admin        | /docs /                 | /docs/admin     | 403
+        when paths=/admin        | exact=/a /admin/users   | /a              | 403
+        when suffixes=.php       | exact=/a /a.php         | /a              | 403
+        when paths=/a/admin      | /a,/b /                 | /b/admin        | 403
+        when exact=/a/admin      | /a,/b /                 | /b/admin        | 403
+        when paths=/api/admin    | paths=/api /v1          | /v1/admin       | 403
+        when paths=/api/admin    | paths=/api /v1          | /v1/x           | /v1/x
+        when paths=/private      | paths=/private /        | /x              | /x
+        unless paths=/pub        | paths=/pub /            | /pub/admin      | 403
+        unless paths=/pub        | paths=/pub/x /admin     | /pub/x          | 403
+        unless paths=/pub        | /,/pub /                | /pub/admin      | 403
+        unless paths=/pub,/files | paths=/pub /files       | /pub/a          | /files/a
+        unless suffixes=.css     | exact=/a.css /admin     | /a.css          | 403
+        unless paths=/sync/api   | /sync /                 | /sync/api/x     | /api/x
+        unless paths=/sync/api   | /sync /                 | /sync/x         | 403
+        unless paths=/a/x,/b/x   | /a,/b /                 | /b/x            | /x
+        unless exact=/health     | / /base                 | /health         | /base/health
+        """)
+    void protectionAlsoAppliesToThePathAfterARewriteInEitherOrder(String rule, String rewrite, String sent, String got)
+            throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .filters(protection(rule), rewrite(rewrite))
+                .upstream(application("reversed", endpoint, rewrite(rewrite), protection(rule)))
+                .route("b.test", "/", "reversed"));
+
+        assertThat(outcome(sent)).isEqualTo(got);
+        assertThat(proxy.client().get("b.test", sent).status())
+                .isEqualTo(got.startsWith("/") ? 200 : Integer.parseInt(got));
+    }
+
+    @Test
+    void aLimitCountsARequestOnceWhicheverOfItsPathsFit() throws IOException {
+        start(
+                when("paths=/login,/old/login", new RateLimitSpec(2, Duration.ofHours(1))),
+                rewrite("paths=/old,/older /"));
+
+        assertThat(outcome("/old/login")).isEqualTo("/login");
+        assertThat(outcome("/older/login")).isEqualTo("/login");
+        assertThat(outcome("/login")).isEqualTo("429");
+    }
+
+    @Test
+    void aHeaderForASecretPathIsNotSetOnThePathThatItIsRewrittenTo() throws IOException {
+        HeaderEditSpec key = new HeaderEditSpec(Map.of("X-Key", "+key"), Map.of(), List.of());
+        start(when("paths=/hook", new HeadersSpec(key, HeaderEditSpec.NONE)), rewrite("paths=/hook /api"));
+
+        assertThat(outcome("/hook")).isEqualTo("/api+key");
+        assertThat(outcome("/api")).isEqualTo("/api");
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, /old/admin/x, 403", "true, /old/admin/open, /admin/open", "false, /old/admin/x, /admin/x"})
+    void aRewrittenPathHasTheProtectionOfItsApplicationIfThatIsTheSameProgram(boolean same, String sent, String got)
+            throws IOException {
+        HttpEndpoint other = proxy.with(HttpEndpoint.named("other"));
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .filters(rewrite("paths=/old /"))
+                .upstream(application("admin", same ? endpoint : other, unless("paths=/admin/open")))
+                .route("*", "/admin", "admin"));
+
+        assertThat(outcome(sent)).isEqualTo(got);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"/site/old/admin/x, 403", "/site/%5cx/admin, 400", "/site/%2Fx, /%2Fx", "/site/old/x, /x"})
+    void theSameHoldsIfBothApplicationsAreServedUnderAPrefix(String sent, String got) throws IOException {
+        proxy.start(SpecBuilder.web()
+                .upstream(application("site", endpoint, rewrite("/site/old,/site /")))
+                .upstream(application("admin", endpoint, NOBODY, rewrite("/site/admin /admin")))
+                .route("*", "/site", "site")
+                .route("*", "/site/admin", "admin"));
+
+        assertThat(outcome(sent)).isEqualTo(got);
+    }
+
+    @Test
+    void aRewrittenPathStaysProtectedWhileItsApplicationHasNoEndpoint() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .filters(rewrite("paths=/old /"))
+                .upstream(UpstreamSpec.local("admin", NOBODY))
+                .route("*", "/admin", "admin"));
+
+        assertThat(outcome("/old/admin")).isEqualTo("403");
+    }
+
+    @Test
+    void theNumberOfProtectedPathsTimesRewritesIsLimited() {
+        List<FilterSpec> filters = new ArrayList<>(Collections.nCopies(65, rewrite("/a /b")));
+        filters.add(when("paths=" + "/a,".repeat(64), NOBODY));
+
+        assertThat(FilterChain.fault(filters.toArray(FilterSpec[]::new))).contains("over 4096");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"methods=OPTIONS Access-Control-Request-Method=*", "methods=OPTIONS"})
+    void aPreflightThatSkipsTheLoginGetsOnlyTheCorsHeaders(String exception) throws IOException {
+        start(unless(exception));
+
+        RawResponse response = options("/admin.php?delete=1", PREFLIGHT, "Range: bytes=0-");
+
+        assertThat(response.status()).isEqualTo(200);
+        assertThat(response.text()).isEmpty();
+        assertThat(response.head().all("Access-Control-Allow-Origin")).containsExactly("*");
+        assertThat(response.head().all("Set-Cookie")).isEmpty();
+        assertThat(response.head().all("Location")).isEmpty();
+        assertThat(received).contains("/admin.php").doesNotContain("/admin.php?delete=1");
+    }
+
+    @Test
+    void aRequestWithABodyOrAnUpgradeIsNoPreflight() throws IOException {
+        start(unless("methods=OPTIONS"));
+        RawClient client = proxy.client().head("OPTIONS / HTTP/1.1", "Host: a.test", PREFLIGHT, "Content-Length: 1");
+
+        assertThat(client.responseHead().status()).isEqualTo(403);
+        assertThat(options("/", PREFLIGHT, "Connection: Upgrade", "Upgrade: websocket")
+                        .status())
+                .isEqualTo(403);
+    }
+
+    @Test
+    void optionsOnAPathThatIsOpenAnywayIsNotRestricted() throws IOException {
+        List<Condition> exceptions = List.of(condition("methods=OPTIONS"), condition("paths=/api"));
+        start(new ConditionalSpec(Condition.ALWAYS, exceptions, NOBODY), rewrite("paths=/api/old /"));
+
+        assertThat(options("/api/x?y", PREFLIGHT).text()).isEqualTo("/api/x?y");
+        assertThat(options("/api/old/admin", PREFLIGHT).text()).isEmpty();
+    }
+}
