@@ -68,6 +68,11 @@ public interface Balancer {
         return false;
     }
 
+    /** Whether a waiting version would take a request if the serving versions turned out to have stopped. */
+    default boolean hasSuccessor(Pick pick) {
+        return false;
+    }
+
     /** Whether the serving versions seem to have stopped, and a waiting one takes over as soon as the other proxies confirm that. */
     default boolean awaitsConfirmation(long nowNanos) {
         return false;

@@ -312,6 +312,12 @@ final class SplitBalancer implements Balancer {
     }
 
     @Override
+    public boolean hasSuccessor(Pick pick) {
+        boolean bound = pick.isVersionChosen() || pinned.containsKey(pick.version());
+        return !bound && Arrays.stream(waiting).anyMatch(Group::accepts);
+    }
+
+    @Override
     public boolean awaitsConfirmation(long nowNanos) {
         return servesElsewhere
                 && Arrays.stream(serving).allMatch(group -> group.hasStopped(nowNanos))

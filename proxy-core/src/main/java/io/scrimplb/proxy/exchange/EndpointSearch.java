@@ -172,6 +172,11 @@ public final class EndpointSearch {
     }
 
     private void waitOrGiveUp() {
+        Upstream latest =
+                resources.context().snapshot().upstreams().get(upstream().name());
+        if (latest != null) {
+            attempt.compareWith(latest);
+        }
         if (treeRetry.waitsAtParent()) {
             exchange.reply(DeclineReason.FOR_NOW.mark(LocalReply.NO_ENDPOINT));
         } else if (!attempt.waitForEndpoint(this::recheck)) {

@@ -33,10 +33,14 @@ final class TreeRetryPolicy {
 
     /**
      * Whether the request should wait for an endpoint at the parent, which may know another child, and not here. For an endpoint
-     * that is only full or held it waits here.
+     * that is only full or held it waits here. So does a request that an endpoint has dropped, since the parent would not count that attempt.
      */
     boolean waitsAtParent() {
-        return parentCanResend && !attempt.isFull() && !attempt.awaitsRelease() && attempt.mayHelpToWait();
+        return parentCanResend
+                && !attempt.isUnanswered()
+                && !attempt.isFull()
+                && !attempt.awaitsRelease()
+                && attempt.mayHelpToWait();
     }
 
     /** The reply for a failure. It lets a parent try another child, unless the request was repeated here already. */

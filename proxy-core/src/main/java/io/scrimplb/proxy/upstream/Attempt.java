@@ -4,6 +4,7 @@ import io.netty.channel.ConnectTimeoutException;
 import io.scrimplb.proxy.balance.Pick;
 import io.scrimplb.proxy.balance.RequestView;
 import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.Outcome;
 import io.scrimplb.proxy.tls.EndpointTlsException;
@@ -13,6 +14,9 @@ import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.TunnelException;
 import java.net.InetAddress;
 import java.time.Duration;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,6 +65,9 @@ public final class Attempt {
     /** Whether a child in a tree has said that it has an endpoint soon, a tunnel is missing, or an endpoint was withdrawn. */
     private boolean endpointExpected;
 
+    /** Whether a later snapshot has an endpoint that {@link #upstream} lacks. */
+    private boolean outdated;
+
     /** @param trials gets the endpoints that are put aside */
     public Attempt(Loop loop, EndpointTrials trials) {
         this.loop = loop;
@@ -71,6 +78,7 @@ public final class Attempt {
     /** Sets the upstream of the attempts that follow. */
     public void of(Upstream among) {
         upstream = among;
+        outdated = false;
         pick.limit(among.limits().maxInFlight());
     }
 
@@ -128,14 +136,33 @@ public final class Attempt {
         return held;
     }
 
-    /** Whether an endpoint may soon take the request, after {@link #next} has found none. */
+    /**
+     * Whether an endpoint may soon take the request, after {@link #next} has found none.
+     *
+     * <p>A request that an endpoint has dropped may have crashed it, so it does not wait for a restart. It does wait during a planned
+     * change: an application that stops drops requests before anything else shows that it has stopped.
+     */
     public boolean mayHelpToWait() {
-        if (upstream == null) {
+        if (upstream == null || sent.isExhausted()) {
             return false;
         }
-        return (!pick.isVersionChosen() && upstream.balancer().awaitsConfirmation(loop.now()))
-                || (!sent.isUnanswered()
-                        && (endpointExpected || EndpointChoice.mayHelpToWait(upstream, pick, loop.now())));
+        boolean hasSuccessor = upstream.balancer().hasSuccessor(pick) && !upstream.hasFailedToStart();
+        if (hasSuccessor || outdated || awaitsRelease()) {
+            return true;
+        }
+        return !sent.isUnanswered() && (endpointExpected || EndpointChoice.mayHelpToWait(upstream, pick, loop.now()));
+    }
+
+    /** Lets the request wait for {@link #recheck} if the upstream of the latest snapshot has an endpoint that it could not try. */
+    public void compareWith(Upstream latest) {
+        Upstream before = upstream;
+        if (before != null && before != latest && latest.takesOverFrom(before)) {
+            Set<Map.Entry<EndpointKey, String>> known = before.endpoints().stream()
+                    .map(endpoint -> Map.entry(endpoint.key(), endpoint.version()))
+                    .collect(Collectors.toSet());
+            outdated = latest.endpoints().stream()
+                    .anyMatch(endpoint -> !known.contains(Map.entry(endpoint.key(), endpoint.version())));
+        }
     }
 
     /** Whether an endpoint got the request and did not answer it. */
@@ -164,6 +191,8 @@ public final class Attempt {
         Endpoint found = now.balancer().pick(pick);
         if (found == null
                 || found.state().health().ejection().isUnreachable()
+                // It drops requests, and a probe in the background is about to tell whether it has stopped.
+                || (sent.isUnanswered() && found.state().health().stall().isBroken())
                 || EndpointChoice.isWorthWaiting(now, pick, found)) {
             return false;
         }

@@ -21,6 +21,11 @@ final class RetryState {
         return unanswered > 0;
     }
 
+    /** Whether the request was sent as often as it ever may be. */
+    boolean isExhausted() {
+        return unanswered >= MAX_SENT;
+    }
+
     /** Whether the request may be sent to another endpoint. */
     boolean mayGoOn(Upstream among, long nowNanos) {
         return unanswered == paid || pay(among, unanswered, nowNanos);

@@ -363,6 +363,28 @@ class HoldTest {
     }
 
     @Test
+    void aRequestThatARestartCutsOffWaitsForTheRelease() throws Exception {
+        HttpEndpoint restarting = proxy.with(HttpEndpoint.start(exchange -> {
+            if (exchange.connection() == 1) {
+                released.orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join();
+                exchange.reset();
+            } else {
+                exchange.send(200, "restarted");
+            }
+        }));
+        proxy.start(SpecBuilder.webTo(restarting.address()).queue(NO_WAITING));
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        until(() -> restarting.clientRequests() == 1);
+
+        hold(restarting.address(), Hold.PAUSED);
+        released.complete(null);
+        until(() -> usage(restarting.address()).endpoints().get(0).requests() == 0);
+        hold(restarting.address(), Hold.NONE);
+
+        assertThat(client.response().text()).isEqualTo("restarted");
+    }
+
+    @Test
     void aWebSocketIsAStreamUntilItIsClosed() throws Exception {
         WebSocketEndpoint sockets = proxy.with(new WebSocketEndpoint());
         proxy.start(SpecBuilder.webTo(sockets.address()));

@@ -4,6 +4,7 @@ import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.partners.EndpointExchange;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.spec.AdminState;
@@ -23,8 +24,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** An endpoint whose version waits, beside one of the version that serves. */
 class WaitingVersionTest {
@@ -55,6 +59,92 @@ class WaitingVersionTest {
 
         assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("new");
         assertThat(factsOfNew()).isEmpty();
+    }
+
+    /** The kernel resets the connections in the backlog when an application closes its port. */
+    @Test
+    void itServesTheRequestThatTheOldVersionDropsAsItStops() throws IOException {
+        start(stoppingAtFirstRequest());
+
+        assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("new");
+    }
+
+    @Test
+    void aDroppedRequestWaitsUntilTheOtherProxiesHaveConfirmedTheStop() throws IOException {
+        HttpEndpoint old = stoppingAtFirstRequest();
+        proxy.start(spec(endpoint(old, "old"), true));
+
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        await().until(() ->
+                condition().waiting() == 1 && condition().endpoints().get(0).stopped());
+        assertThat(next.connections()).isZero();
+        proxy.swap(spec(endpoint(old, "old"), false));
+
+        assertThat(client.response().text()).isEqualTo("new");
+    }
+
+    /** Docker's proxy does this for a container that has stopped. */
+    @Test
+    void itServesTheRequestThatFindsThePortOfTheOldVersionClosingEveryConnection() throws IOException {
+        start(proxy.with(HttpEndpoint.start(EndpointExchange::reset)));
+
+        assertThat(proxy.client().get("a.test", "/").text()).isEqualTo("new");
+    }
+
+    @Test
+    void aRequestThatTheOldVersionAlwaysDropsDoesNotLetItInAndIsSentThreeTimesAtMost() throws IOException {
+        HttpEndpoint old = proxy.with(HttpEndpoint.start(exchange -> {
+            if (exchange.target().equals("/crash")) {
+                exchange.reset();
+            } else {
+                exchange.send(200, "old");
+            }
+        }));
+        start(old);
+
+        assertThat(proxy.client().get("a.test", "/crash").status()).isEqualTo(502);
+        assertThat(old.clientRequests()).isBetween(1, 3);
+        assertThat(next.connections()).isZero();
+    }
+
+    @Test
+    void itNeverGetsAPostThatTheOldVersionMayHaveCarriedOut() throws IOException {
+        start(stoppingAtFirstRequest());
+
+        RawClient client = proxy.client().head("POST / HTTP/1.1", "Host: a.test", "Content-Length: 0");
+
+        assertThat(client.response().status()).isEqualTo(502);
+        assertThat(next.connections()).isZero();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void itServesADroppedRequestThatBeganBeforeItWasAnnounced(boolean oldIsWithdrawn) throws IOException {
+        CompletableFuture<Void> announced = new CompletableFuture<>();
+        HttpEndpoint old = stoppingAfter(announced);
+        proxy.start(only(endpoint(old, "old")));
+        RawClient client = proxy.client().head("GET / HTTP/1.1", "Host: a.test");
+        await().until(() -> old.clientRequests() == 1);
+
+        proxy.swap(oldIsWithdrawn ? only(endpoint(next, "new")) : spec(endpoint(old, "old"), false));
+        announced.complete(null);
+
+        assertThat(client.response().text()).isEqualTo("new");
+    }
+
+    private HttpEndpoint stoppingAtFirstRequest() {
+        return stoppingAfter(CompletableFuture.completedFuture(null));
+    }
+
+    /** An endpoint that takes a request, waits for a signal, closes its port and then resets the connection. */
+    private HttpEndpoint stoppingAfter(CompletableFuture<Void> signal) {
+        AtomicReference<HttpEndpoint> self = new AtomicReference<>();
+        self.set(proxy.with(HttpEndpoint.start(exchange -> {
+            signal.orTimeout(PATIENCE_MILLIS, TimeUnit.MILLISECONDS).join();
+            self.get().stopAccepting();
+            exchange.reset();
+        })));
+        return self.get();
     }
 
     @Test
@@ -133,8 +223,16 @@ class WaitingVersionTest {
                 Optional.empty(),
                 servesElsewhere);
         UpstreamSpec upstream = new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(old, endpoint(next, "new")));
+        return routed(upstream.with(split));
+    }
+
+    private static SpecBuilder only(EndpointSpec endpoint) {
+        return routed(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoint)));
+    }
+
+    private static SpecBuilder routed(UpstreamSpec upstream) {
         return SpecBuilder.web()
-                .upstream(upstream.with(split))
+                .upstream(upstream)
                 .queue(new QueueSpec(Integer.MAX_VALUE, 1, Duration.ofHours(1)))
                 .route("*", "/", "app");
     }
