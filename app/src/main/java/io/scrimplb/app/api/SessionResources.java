@@ -12,6 +12,7 @@ import io.scrimplb.app.feature.admin.AdminRequest;
 import io.scrimplb.app.feature.admin.Caller;
 import io.scrimplb.app.feature.admin.Reply;
 import io.scrimplb.app.feature.admin.Resource;
+import io.scrimplb.app.feature.peers.Replication;
 import io.scrimplb.app.store.credentials.AccessControl;
 import io.scrimplb.app.store.credentials.ConsoleSessions;
 import io.scrimplb.membership.AddressText;
@@ -210,7 +211,15 @@ public final class SessionResources {
 
     private CompletableFuture<Reply> logOut(AdminRequest request) {
         return sessions.end(request.caller().credential())
-                .thenApply(ended -> Reply.text(200, ended ? "logged out" : "this is no session, so nothing has ended"));
+                .thenApply(ended -> ended.map(SessionResources::loggedOut)
+                        .orElseGet(() -> Reply.text(200, "this is no session, so nothing has ended")));
+    }
+
+    /** The session still works at the load balancers that have not got its end. */
+    private static Reply loggedOut(Replication stored) {
+        return Reply.text(
+                stored.isProvisional() ? 202 : 200,
+                stored.missing().isEmpty() ? "logged out" : "logged out; " + stored.message());
     }
 
     /** The filters of the domain have removed the client's identity headers, and the login has set its own. */

@@ -7,13 +7,18 @@ import io.scrimplb.app.process.Problems;
 import io.scrimplb.membership.EventFanOut;
 import io.scrimplb.membership.MembershipEvents;
 import io.scrimplb.seed.io.FailureLog;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /** What the features of a role register when they open, in their order. Thread-safe. */
 public final class FeatureContext {
+    private static final Duration CATCH_UP_WAIT = Duration.ofSeconds(5);
+    private static final Duration CATCH_UP_POLL = Duration.ofMillis(10);
+
     private final List<Resource> resources = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<Problem>>> problemSources = new CopyOnWriteArrayList<>();
     private final List<Supplier<List<String>>> readinessChecks = new CopyOnWriteArrayList<>();
@@ -78,6 +83,30 @@ public final class FeatureContext {
     /** Whether all checks of {@link #addCatchUpCheck} pass. */
     public boolean isCaughtUp() {
         return all(catchUpChecks).isEmpty();
+    }
+
+    /**
+     * Makes resources wait until this load balancer has caught up, 5 s at most, before they change anything. A change then has a later
+     * timestamp than those that other load balancers have acknowledged before. Resources that only read do not wait.
+     */
+    public List<Resource> afterCatchUp(List<Resource> changing) {
+        return changing.stream()
+                .map(resource -> resource.method().equals("GET")
+                        ? resource
+                        : new Resource(resource.method(), resource.path(), resource.access(), request -> {
+                            awaitCatchUp();
+                            return resource.handler().answer(request);
+                        }))
+                .toList();
+    }
+
+    private void awaitCatchUp() {
+        long end = System.nanoTime() + CATCH_UP_WAIT.toNanos();
+        while (!isCaughtUp()
+                && System.nanoTime() - end < 0
+                && !Thread.currentThread().isInterrupted()) {
+            LockSupport.parkNanos(CATCH_UP_POLL.toNanos());
+        }
     }
 
     /** For what happens between backends and load balancers. What happens among load balancers comes from {@code Peers}. */

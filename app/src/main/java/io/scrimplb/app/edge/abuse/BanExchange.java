@@ -213,7 +213,8 @@ final class BanExchange {
     private void compare(Member from, List<Long> theirs) {
         PauseDetector detector = pauses;
         if (detector != null && detector.isStale()) {
-            // From now on, clients wait for the pages that differ.
+            // From now on, clients wait for the digests of all others, and for the pages that differ.
+            peers.otherIds().forEach(id -> ask(id, ALL_DIGESTS));
             awaitsAnswers = true;
             detector.caughtUpTo(millis.getAsLong());
         }

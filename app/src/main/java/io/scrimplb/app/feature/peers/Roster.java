@@ -38,6 +38,12 @@ public final class Roster implements AutoCloseable {
     /** Between two messages without news, which repair a loss and keep the clocks in step. */
     static final Duration REPEAT = Duration.ofSeconds(15);
 
+    /** Between two requests for the clock of a load balancer that has joined. */
+    private static final Duration RETRY = Duration.ofMillis(250);
+
+    /** Number of unanswered requests after which this load balancer stops asking. They take 5 s. */
+    private static final int MAX_REQUESTS = 20;
+
     /** Time for a new process to take the place of one that it replaces. */
     static final Duration REPLACEMENT = Duration.ofSeconds(30);
 
@@ -57,6 +63,14 @@ public final class Roster implements AutoCloseable {
 
     /** Processes that have left the cluster and may still have requests in flight, by id. */
     private final Map<String, Finishing> finishing = new HashMap<>();
+
+    /** Ids of the load balancers that have sent nothing since they joined, so that their clocks are unknown. */
+    private final Set<String> unheard = new HashSet<>();
+
+    private Worker.Scheduled nextRequest = Worker.Scheduled.NONE;
+
+    /** Whether this process still waits for load balancers that were in the cluster before it. */
+    private boolean joining;
 
     private Map<String, Member> present = Map.of();
     private String self = "";
@@ -97,7 +111,22 @@ public final class Roster implements AutoCloseable {
         return clock;
     }
 
+    /**
+     * Whether this load balancer has learned the clocks of those that it found when it joined, or has given up after 5 s. Until then, a slow
+     * clock would give its changes timestamps that lose against earlier changes. Load balancers that join later do not make it false again.
+     */
+    public synchronized boolean knowsClocks() {
+        return !joining || unheard.isEmpty();
+    }
+
     private synchronized void viewChanged(PeerView view) {
+        joining = present.isEmpty() || !knowsClocks();
+        unheard.retainAll(view.otherIds());
+        if (!view.joined().isEmpty()) {
+            view.joined().forEach(other -> unheard.add(other.id()));
+            nextRequest.cancel();
+            nextRequest = worker.after(Duration.ZERO, () -> askForClocks(MAX_REQUESTS));
+        }
         String address = address(view.self());
         if (!address.equals(self)) {
             // This load balancer has moved, so nobody has to wait for its old address.
@@ -127,6 +156,10 @@ public final class Roster implements AutoCloseable {
 
     private synchronized void received(Member from, RosterMessage message) {
         clock.observe(address(from), message.clockMillis());
+        unheard.remove(from.id());
+        if (message.asks()) {
+            worker.execute(() -> topic.send(from.id(), message(false)));
+        }
         message.entries().forEach(this::merge);
         if (message.drainMillis() > 0) {
             finishes(
@@ -182,7 +215,7 @@ public final class Roster implements AutoCloseable {
         List<Entry> now = List.copyOf(entries.values());
         if (!now.equals(saved)) {
             saved = now;
-            RosterMessage state = message();
+            RosterMessage state = message(false);
             var unused = file.save(() -> RosterMessage.CODEC.encoder().apply(state));
         } else if (!always) {
             return;
@@ -212,15 +245,31 @@ public final class Roster implements AutoCloseable {
     private void send() {
         RosterMessage message;
         synchronized (this) {
-            message = message();
+            message = message(false);
             repetition.cancel();
             repetition = present.size() > 1 ? worker.after(REPEAT, this::send) : Worker.Scheduled.NONE;
         }
         topic.broadcast(message);
     }
 
-    private RosterMessage message() {
-        return new RosterMessage(self, clock.wallMillis(), drainTime.toMillis(), List.copyOf(entries.values()));
+    /** Members get a new view at different moments, so a message that was sent unasked may have come too early and been dropped. */
+    private void askForClocks(int requestsLeft) {
+        List<String> silent;
+        synchronized (this) {
+            if (requestsLeft == 0) {
+                unheard.clear();
+            }
+            silent = List.copyOf(unheard);
+            nextRequest.cancel();
+            if (!silent.isEmpty()) {
+                nextRequest = worker.after(RETRY, () -> askForClocks(requestsLeft - 1));
+            }
+        }
+        topic.send(silent, message(true));
+    }
+
+    private synchronized RosterMessage message(boolean asks) {
+        return new RosterMessage(self, clock.wallMillis(), drainTime.toMillis(), asks, List.copyOf(entries.values()));
     }
 
     private static String address(Member member) {

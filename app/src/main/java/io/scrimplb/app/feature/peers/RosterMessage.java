@@ -14,8 +14,9 @@ import java.util.List;
  * @param self the cluster address of the writer
  * @param clockMillis the writer's clock, in ms since 1970
  * @param drainMillis how long the writer, which stops, may still have requests in flight; else 0
+ * @param asks whether the writer does not know the receiver's clock yet, and wants an answer
  */
-record RosterMessage(String self, long clockMillis, long drainMillis, List<Entry> entries) {
+record RosterMessage(String self, long clockMillis, long drainMillis, boolean asks, List<Entry> entries) {
     static final Codec<RosterMessage> CODEC = Codec.json(RosterMessage::write, RosterMessage::read);
 
     private static final int MAX_TEXT_CHARS = 200;
@@ -52,6 +53,9 @@ record RosterMessage(String self, long clockMillis, long drainMillis, List<Entry
                 .put("self", self)
                 .put("clock", clockMillis)
                 .put("drain", drainMillis);
+        if (asks) {
+            json.put("asks", true);
+        }
         ArrayNode list = json.putArray("load-balancers");
         entries.forEach(one -> list.addObject()
                 .put("address", one.address())
@@ -74,6 +78,7 @@ record RosterMessage(String self, long clockMillis, long drainMillis, List<Entry
                 printable(json.path("self")),
                 json.path("clock").asLong(),
                 json.path("drain").asLong(),
+                json.path("asks").asBoolean(),
                 entries);
     }
 

@@ -82,6 +82,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     /** Whether the output needs the spec even if it has not changed. */
     private boolean wanted = true;
 
+    /** Whether a failure may have kept changes from the proxy. The next successful swap ends that. */
+    private boolean behind;
+
     private Set<String> unbound = Set.of();
     private Map<String, Claims> certificateHosts = Map.of();
     /** The last refusals that each backend got. */
@@ -176,15 +179,23 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         }));
     }
 
-    /** Replaces the applications of the configuration file after a reload; see {@link Registry#staticApplications(List, boolean)}. */
-    public void staticApplications(List<StaticApplication> applications, boolean complete) {
+    /**
+     * Replaces the applications of the configuration file after a reload; see {@link Registry#staticApplications(List, boolean)}.
+     *
+     * @return as {@link #change}
+     */
+    public CompletableFuture<ControlStatus> staticApplications(List<StaticApplication> applications, boolean complete) {
         List<StaticApplication> copy = List.copyOf(applications);
-        mailbox.post(new Mailbox.RegistryEvent(known -> known.staticApplications(copy, complete)));
+        return change(known -> known.staticApplications(copy, complete));
     }
 
-    /** Replaces the operator's policy after a reload; see {@link Registry#policy}. */
-    public void policy(RegistryPolicy policy) {
-        mailbox.post(new Mailbox.RegistryEvent(known -> known.policy(policy)));
+    /**
+     * Replaces the operator's policy after a reload; see {@link Registry#policy}.
+     *
+     * @return as {@link #change}
+     */
+    public CompletableFuture<ControlStatus> policy(RegistryPolicy policy) {
+        return change(known -> known.policy(policy));
     }
 
     /** Replaces the certificates of TLS listeners. */
@@ -196,14 +207,21 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
      * Changes the registry.
      *
      * @param change returns whether the desired state may have changed. Called on the control thread, so it must not block
-     * @return the state in which the change is in force. Completed on the control thread; never if that ends before
+     * @return the state in which the change is in force, which may be after a failed swap was retried. Fails with what the change
+     *     throws. Completed on the control thread; never if that ends before
      */
     @Override
     public CompletableFuture<ControlStatus> change(Predicate<Registry> change) {
         CompletableFuture<ControlStatus> done = new CompletableFuture<>();
         mailbox.post(new Mailbox.RegistryEvent(known -> {
-            waiting.add(done);
-            return change.test(known);
+            try {
+                boolean changed = change.test(known);
+                waiting.add(done);
+                return changed;
+            } catch (RuntimeException | Error e) {
+                done.completeExceptionally(e);
+                throw e;
+            }
         }));
         return done;
     }
@@ -275,6 +293,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
                 // Nobody interrupts this thread; close() uses the mailbox.
                 LOG.debug("interrupted", e);
             } catch (RuntimeException | Error e) {
+                behind = true;
                 failures.add(e);
                 pacer.swapped(System.nanoTime(), false);
             }
@@ -321,10 +340,11 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         if (pacer.due(System.nanoTime())) {
             swap();
             publish();
+            behind = false;
         } else if (!events.isEmpty()) {
             publishClusterProblems(events);
         }
-        if (!waiting.isEmpty() && !pacer.requested()) {
+        if (!waiting.isEmpty() && !pacer.requested() && !behind) {
             List<CompletableFuture<ControlStatus>> done = List.copyOf(waiting);
             waiting.clear();
             done.forEach(one -> one.complete(status));
@@ -340,7 +360,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
                 .ifPresent(registry::clockSet);
     }
 
-    /** Handles one event. An event that fails is dropped. */
+    /** Handles one event. An event that fails is dropped, but those that follow it are not. */
     private boolean take(Mailbox.Event event) {
         try {
             if (event instanceof Mailbox.ViewEvent view) {
@@ -373,7 +393,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
                 problemTracker.fromCluster(problem.message(), clock.instant());
             }
             return false;
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | Error e) {
             LOG.error("a cluster event failed and is dropped; please report this", e);
             return true;
         }

@@ -10,6 +10,7 @@ import io.scrimplb.app.process.Worker;
 import io.scrimplb.app.routing.control.ControlLoop;
 import io.scrimplb.app.routing.control.ControlStatus;
 import io.scrimplb.app.routing.registry.LeasedApplication;
+import io.scrimplb.app.routing.registry.Registry;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
@@ -203,8 +204,9 @@ public final class LeaseService implements Feature {
             return CompletableFuture.completedFuture(present);
         }
         CompletableFuture<ControlStatus> inForce = applied.get(lease.id());
-        return (inForce == null || inForce.isDone() ? CompletableFuture.completedFuture(control.status()) : inForce)
-                .thenCompose(status -> onWorker(() -> checked(view(lease, status), known ? CHECK_AGAIN : CHECK)))
+        return (inForce == null ? CompletableFuture.completedFuture(control.status()) : inForce)
+                .thenCompose(status ->
+                        onWorker(() -> checked(view(lease, control.status()), known ? CHECK_AGAIN : CHECK)))
                 .thenCompose(
                         answered -> onWorker(() -> CompletableFuture.completedFuture(view(lease, control.status()))));
     }
@@ -250,10 +252,14 @@ public final class LeaseService implements Feature {
             Map<String, Long> versions = new HashMap<>();
             ids.forEach(id -> versions.put(id, table.end(id, System.nanoTime())));
             changed();
-            return control.change(registry -> false)
-                    .thenCombine(
-                            sharing.replicate(LeaseMessage.ended(versions), writer.stored(), STORE_WAIT),
-                            (status, replication) -> new Stored<>(ids, replication));
+            // Without a lease to end, an earlier removal may still be on its way.
+            CompletableFuture<?> removed = control.change(registry -> false);
+            for (String id : ids) {
+                removed = CompletableFuture.allOf(removed, applied.get(id));
+            }
+            return removed.thenCombine(
+                    sharing.replicate(LeaseMessage.ended(versions), writer.stored(), STORE_WAIT),
+                    (status, replication) -> new Stored<>(ids, replication));
         });
     }
 
@@ -322,16 +328,19 @@ public final class LeaseService implements Feature {
     private final class Applied implements LeaseTable.Changes {
         @Override
         public void leased(LeasedApplication application) {
-            CompletableFuture<ControlStatus> inForce = control.change(registry -> registry.leased(application));
-            applied.put(application.id(), inForce);
-            // Otherwise each lease would keep a status of all applications.
-            inForce.whenComplete((status, failure) -> worker.execute(() -> applied.remove(application.id(), inForce)));
+            apply(application.id(), registry -> registry.leased(application));
         }
 
         @Override
         public void ended(String id, boolean deleted) {
-            applied.remove(id);
-            control.change(registry -> registry.leaseEnded(id, deleted));
+            apply(id, registry -> registry.leaseEnded(id, deleted));
+        }
+
+        private void apply(String id, Predicate<Registry> change) {
+            CompletableFuture<ControlStatus> inForce = control.change(change);
+            applied.put(id, inForce);
+            // Otherwise each lease would keep a status of all applications.
+            inForce.whenComplete((status, failure) -> worker.execute(() -> applied.remove(id, inForce)));
         }
 
         @Override

@@ -41,6 +41,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -50,6 +52,8 @@ import java.util.stream.Stream;
  * changes, the control loop gets both. Thread-safe.
  */
 public final class ActiveConfig implements ConfigurationRules, Feature {
+    /** How long a reload waits until the proxy uses the new configuration. */
+    private static final long RELOAD_SECONDS = 10;
 
     private final ListenDefaults listen;
     /** From the start: the key {@code acme} cannot change without a restart. */
@@ -67,6 +71,13 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     private final Object candidateLock = new Object();
 
     private final ConfigurationWatch watch;
+
+    /** The outcome of passing the latest policy to the control loop. It is a Boolean, so that it keeps no status in memory. */
+    private volatile CompletableFuture<Boolean> policyApplied = CompletableFuture.completedFuture(true);
+
+    /** The same for the static applications. */
+    private volatile CompletableFuture<Boolean> applicationsApplied = CompletableFuture.completedFuture(true);
+
     private volatile LoadedConfig loaded;
     private volatile Documents documents =
             new Documents(Configuration.EMPTY, SharedConfigReader.Result.EMPTY, List.of());
@@ -99,8 +110,9 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
         this.local = local;
         this.staticBackends = new StaticBackends(
                 InetAddress::getAllByName,
-                applications ->
-                        control.staticApplications(applications, problems().isEmpty()));
+                applications -> applicationsApplied = control.staticApplications(
+                                applications, problems().isEmpty())
+                        .thenApply(status -> true));
     }
 
     @Override
@@ -152,8 +164,13 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     /** Passes the policy on again, because the addresses of this load balancer have changed. */
     void updatePolicy() {
         synchronized (policyLock) {
-            control.policy(policy());
+            policyApplied = control.policy(policy()).thenApply(status -> true);
         }
+    }
+
+    /** Completed when the proxy uses the configuration that was passed on so far. Fails if the control loop could not take it. */
+    CompletableFuture<?> applied() {
+        return CompletableFuture.allOf(policyApplied, applicationsApplied);
     }
 
     /** Looks up the addresses of static backends. May wait for name servers. */
@@ -316,18 +333,35 @@ public final class ActiveConfig implements ConfigurationRules, Feature {
     }
 
     /**
-     * Reads the file again.
+     * Reads the file again, and waits until the proxy uses it, {@value #RELOAD_SECONDS} s at most.
      *
      * @param others gets a valid configuration too
      */
     synchronized Reload reload(Consumer<LoadedConfig> others) {
-        return watch.reload(fresh -> {
+        Reload result = watch.reload(fresh -> {
             certificateFiles.follow(ConfigMapper.files(fresh.config().loadBalancer()));
             loaded = fresh;
             staticApplications();
             updatePolicy();
             others.accept(fresh);
         });
+        List<String> errors = new ArrayList<>(result.errors());
+        if (result.applied()) {
+            whyNotApplied().ifPresent(errors::add);
+        }
+        return new Reload(result.applied(), errors, result.needRestart());
+    }
+
+    private Optional<String> whyNotApplied() {
+        return applied()
+                .handle((done, failure) -> Optional.ofNullable(failure)
+                        .map(cause -> "the routes, because of a bug; please report the error in the log"))
+                .completeOnTimeout(
+                        Optional.of("the routes, which were not updated within " + RELOAD_SECONDS
+                                + " s; look at the log and at 'scrimp status'"),
+                        RELOAD_SECONDS,
+                        TimeUnit.SECONDS)
+                .join();
     }
 
     @Override

@@ -74,7 +74,7 @@ final class ClientGate implements AutoCloseable {
      *
      * @param shared whether there are other load balancers, whose changes this one can miss
      * @param arrived whether this one has their state
-     * @param apply called once each time it has caught up; completed when the proxy uses the state
+     * @param apply called each time it has caught up, and again if that fails; completed when the proxy uses the state
      */
     void follow(BooleanSupplier shared, BooleanSupplier arrived, Supplier<CompletableFuture<?>> apply) {
         this.shared = shared;
@@ -113,10 +113,10 @@ final class ClientGate implements AutoCloseable {
             applied = null;
         }
         steppedAt = now;
-        if (arrived.getAsBoolean() && applied == null) {
+        if (arrived.getAsBoolean() && (applied == null || applied.isCompletedExceptionally())) {
             applied = apply.get();
         }
-        inForce = applied != null && applied.isDone();
+        inForce = applied != null && applied.isDone() && !applied.isCompletedExceptionally();
         if (waiting && ((routesKnown && inForce) || now - waitingSince >= LONGEST.toNanos())) {
             waiting = false;
             accept.run();

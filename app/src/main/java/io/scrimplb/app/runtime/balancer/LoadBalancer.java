@@ -326,7 +326,7 @@ public final class LoadBalancer implements RunningRole {
         all.addAll(List.of(local, tunnels, tree, conditions, checks, leases, away, closed, rollouts));
         all.addAll(own.features());
         all.add(Feature.onOpen(to -> to.addListener(placements)));
-        all.addAll(List.of(bans, rates, Feature.onOpen(to -> to.addResources(BanResources.of(bans)))));
+        all.addAll(List.of(bans, rates, Feature.onOpen(to -> to.addResources(to.afterCatchUp(BanResources.of(bans))))));
         var records = new Monitoring.Records(requestLogs, events, changes, files, replacing);
         all.addAll(monitoring.features(peers, records, access, conditions, clock));
         all.addAll(List.of(auth, console, dns, virtualIp, orchestrator, routing, acme, status));
@@ -402,7 +402,7 @@ public final class LoadBalancer implements RunningRole {
             to.addResources(EffectiveConfigResources.of(
                     config::loaded, config::shared, () -> control.status().registry()));
             to.addResources(List.of(new ExplainResource(proxy::explain, this::adminStatus, this::readable).resource()));
-            to.addResources(RolloutResources.of(rollouts));
+            to.addResources(to.afterCatchUp(RolloutResources.of(rollouts)));
             to.addResources(
                     new AnnouncementResources(leases, () -> control.status().listeners()).list());
 

@@ -39,6 +39,6 @@ final class Revocations {
                     leases.admitOnly(admitted);
                     return true;
                 })
-                .thenRun(() -> proxy.disconnect(removed));
+                .whenComplete((status, failure) -> proxy.disconnect(removed));
     }
 }

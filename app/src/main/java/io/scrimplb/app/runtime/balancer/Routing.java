@@ -92,12 +92,14 @@ final class Routing implements Feature {
 
     /** Completed when the proxy uses all that has arrived so far. */
     private CompletableFuture<?> applySharedState() {
-        SharedConfig before = lookedUp;
-        lookedUp = config.shared();
-        CompletableFuture<?> addresses = lookedUp.staticBackends().equals(before.staticBackends())
+        SharedConfig latest = config.shared();
+        CompletableFuture<?> addresses = latest.staticBackends().equals(lookedUp.staticBackends())
                 ? CompletableFuture.completedFuture(true)
                 : Worker.runOnce("gate-names", config::staticApplications);
-        return addresses.thenCompose(known -> control.change(registry -> false));
+        return addresses
+                .thenRun(() -> lookedUp = latest)
+                .thenCompose(known -> config.applied())
+                .thenCompose(applied -> control.change(registry -> false));
     }
 
     /**

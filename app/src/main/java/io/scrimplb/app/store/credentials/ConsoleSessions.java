@@ -104,12 +104,12 @@ public final class ConsoleSessions {
                                 .map(line -> new Issued(token, end))));
     }
 
-    /** Ends a session. Gives false if the credential is none. */
-    public CompletableFuture<Boolean> end(CredentialRef credential) {
+    /** Ends a session. Gives the load balancers that have stored that; empty if the credential is no session. */
+    public CompletableFuture<Optional<Replication>> end(CredentialRef credential) {
         return store.update(() -> table.find(credential.id())
                 .filter(line -> line.kind() == Kind.SESSION)
-                .map(line -> store.write(Change.of(line.ended())).thenApply(stored -> true))
-                .orElseGet(() -> CompletableFuture.completedFuture(false)));
+                .map(line -> store.write(Change.of(line.ended())).thenApply(Optional::of))
+                .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty())));
     }
 
     private CompletableFuture<Replication> write(

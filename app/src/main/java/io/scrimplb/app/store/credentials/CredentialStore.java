@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
@@ -37,8 +38,8 @@ public final class CredentialStore implements Feature {
     /** After so long without an answer, it serves what it has. Clients wait meanwhile. */
     private static final Duration CATCH_UP_LIMIT = Duration.ofSeconds(5);
 
-    /** In place of a digest, it ends the answer to one. */
-    private static final String ANSWERED = "";
+    /** Begins the message that ends the answer to a digest. The digest of the sender's revocations follows. */
+    private static final String ANSWERED = "=";
 
     /** A machine that enrolls waits for this, and has five seconds in all. */
     private static final Duration STORE_WAIT = Duration.ofSeconds(2);
@@ -59,7 +60,10 @@ public final class CredentialStore implements Feature {
 
     private final AtomicBoolean viewed = new AtomicBoolean();
 
-    /** Comparisons that are left until another load balancer has answered one; 0 if this one has caught up. */
+    /** Ids of the load balancers that may know revocations which this one has missed. */
+    private final Set<String> unanswered = ConcurrentHashMap.newKeySet();
+
+    /** Comparisons that are left until this load balancer stops waiting for the {@link #unanswered} ones. */
     private final AtomicLong attempts = new AtomicLong();
 
     // Used only by the worker.
@@ -86,10 +90,10 @@ public final class CredentialStore implements Feature {
         replicator.open(worker, this::received);
         peers.watch(Runnable::run, view -> {
             boolean first = !viewed.getAndSet(true);
-            if (view.others().isEmpty()) {
-                attempts.set(0);
-            } else if (!view.joined().isEmpty()) {
+            unanswered.retainAll(view.otherIds());
+            if (!view.joined().isEmpty()) {
                 if (first || !context.isCaughtUp()) {
+                    unanswered.addAll(view.otherIds());
                     attempts.set(CATCH_UP_LIMIT.dividedBy(RETRY));
                 }
                 worker.execute(this::compare);
@@ -97,18 +101,31 @@ public final class CredentialStore implements Feature {
         });
         // Otherwise the saved routes of a machine that was revoked meanwhile would serve.
         context.addCatchUpCheck(() ->
-                attempts.get() > 0 ? List.of("the other load balancers have not said yet who is revoked") : List.of());
+                isCatchingUp() ? List.of("the other load balancers have not said yet who is revoked") : List.of());
+    }
+
+    private boolean isCatchingUp() {
+        return attempts.get() > 0 && !unanswered.isEmpty();
     }
 
     private void answer(Member from, String digest) {
-        if (digest.equals(ANSWERED)) {
-            attempts.set(0);
+        // Version 0.1.0 ends its answer with an empty text.
+        if (digest.equals(answered()) || digest.isEmpty()) {
+            unanswered.remove(from.id());
             return;
         }
         if (!digest.equals(Long.toString(table.digest()))) {
             sendAll(List.of(from.id()));
         }
-        digests.send(from.id(), ANSWERED);
+        // After an answer that differs, a part of it was lost or the sender lacked revocations. The next comparison
+        // tells.
+        if (!digest.startsWith(ANSWERED)) {
+            digests.send(from.id(), answered());
+        }
+    }
+
+    private String answered() {
+        return ANSWERED + table.revocationsDigest();
     }
 
     /** A change that is left unanswered is sent again. */
@@ -127,8 +144,8 @@ public final class CredentialStore implements Feature {
         if (!peers.otherIds().isEmpty()) {
             var unused = merge(new Change(List.of(), Set.of()));
             digests.broadcast(Long.toString(table.digest()));
-            boolean catchesUp = attempts.updateAndGet(left -> Math.max(0, left - 1)) > 0;
-            comparison = worker.after(catchesUp ? RETRY : COMPARE, this::compare);
+            attempts.updateAndGet(left -> Math.max(0, left - 1));
+            comparison = worker.after(isCatchingUp() ? RETRY : COMPARE, this::compare);
         }
     }
 

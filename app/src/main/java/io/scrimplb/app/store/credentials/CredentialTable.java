@@ -136,6 +136,12 @@ final class CredentialTable {
                             one.name(),
                             one.kind().name());
         }
+        return sum + revocationsDigest();
+    }
+
+    /** The same on load balancers that know the same revocations. Unlike {@link #digest}, it does not depend on their clocks. */
+    long revocationsDigest() {
+        long sum = 0;
         for (String id : revoked) {
             sum += Long.reverse(hash(id));
         }

@@ -26,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -341,6 +342,29 @@ class BansTest {
             assertThat(b.context.isCaughtUp()).isEqualTo(b.refuses(CLIENT));
         }
 
+        assertThat(b.refuses(CLIENT)).isTrue();
+    }
+
+    @Test
+    void afterAPauseTheDigestsOfALoadBalancerThatHasMissedTheBanTooAreNotEnough() throws Exception {
+        Balancer a = new Balancer('a');
+        Balancer b = new Balancer('b');
+        Balancer c = new Balancer('c');
+        time.advance(PROMISED);
+        network.lose(message -> message.from().equals(a.id));
+        a.ban(CLIENT, HOUR);
+        network.delay(Runnable::run);
+
+        b.pausedNanos += Duration.ofMinutes(1).toNanos();
+        // This message has waited during the pause.
+        String digests = String.join(" ", Collections.nCopies(BanTable.SHARDS, "" + BanShard.EMPTY.digest()));
+        network.send(new SimulatedNetwork.Message(c.id, b.id, "bans-digests", digests));
+        time.advance(Duration.ofSeconds(1));
+        assertThat(b.context.isCaughtUp()).isFalse();
+
+        network.lose(message -> false);
+        time.advance(Duration.ofSeconds(1));
+        assertThat(b.context.isCaughtUp()).isTrue();
         assertThat(b.refuses(CLIENT)).isTrue();
     }
 

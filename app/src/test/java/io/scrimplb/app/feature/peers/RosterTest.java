@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -172,6 +173,44 @@ final class RosterTest {
         fleet.run(1_000);
 
         assertThat(roster(b).clock().after(0)).isCloseTo(earlier + 1_000, within(100L));
+    }
+
+    @Test
+    void aNewcomerLearnsTheClocksAlsoIfTheFirstMessagesAreLost() {
+        b.kill();
+        settle();
+        b.skew = -TEN_MINUTES;
+        fleet.network.delayViews((id, view) -> view.run());
+        fleet.loss = 1;
+        b.start();
+        fleet.run(100);
+        assertThat(roster(b).knowsClocks()).isFalse();
+        assertThat(roster(a).knowsClocks()).as("one that was there before").isTrue();
+
+        fleet.loss = 0;
+        fleet.run(300);
+
+        assertThat(roster(b).knowsClocks()).isTrue();
+        assertThat(roster(b).clock().after(0)).isCloseTo(a.process().clock.millis(), within(100L));
+    }
+
+    @Test
+    void aNewcomerAsksASilentLoadBalancerForFiveSecondsOnly() {
+        b.kill();
+        settle();
+        fleet.network.delayViews((id, view) -> view.run());
+        fleet.network.lose(message -> message.from().startsWith(c.name));
+        b.start();
+        fleet.run(4_000);
+        assertThat(roster(b).knowsClocks()).isFalse();
+        fleet.run(1_100);
+        assertThat(roster(b).knowsClocks()).isTrue();
+
+        AtomicInteger messages = new AtomicInteger();
+        fleet.network.tap(message -> messages.incrementAndGet());
+        fleet.run(5_000);
+
+        assertThat(messages).hasValue(0);
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.scrimplb.app.routing.control;
 import static io.scrimplb.app.routing.registry.TestCluster.http;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTimeout;
 
@@ -33,10 +34,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
@@ -180,6 +183,71 @@ class ControlLoopTest {
             assertThat(status.registry().leases()).hasSize(1);
         }
         assertThat(applied).hasSize(2);
+    }
+
+    @Test
+    void aChangeThatThrowsFails() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        RuntimeException bug = new IllegalStateException("this stack trace is part of a test");
+
+        CompletableFuture<ControlStatus> result = loop.change(registry -> {
+            throw bug;
+        });
+
+        assertThatThrownBy(() -> result.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .hasCause(bug);
+    }
+
+    @Test
+    void anErrorInOneChangeDoesNotLoseTheChangesBehindIt() {
+        start(this::record, Duration.ZERO, Duration.ofSeconds(5));
+        CountDownLatch posted = new CountDownLatch(1);
+        loop.ask(registry -> {
+                    // Both are posted while the control thread is busy, so it takes them together.
+                    loop.change(known -> {
+                        throw new StackOverflowError("this stack trace is part of a test");
+                    });
+                    return loop.change(known -> {
+                        posted.countDown();
+                        return false;
+                    });
+                })
+                .join();
+
+        loop.change(registry -> false).join();
+
+        assertThat(posted.getCount()).isZero();
+    }
+
+    @Test
+    void aChangeIsNotCompleteWhileTheProxyRefusesItsSpec() throws Exception {
+        AtomicBoolean failing = new AtomicBoolean();
+        CountDownLatch failed = new CountDownLatch(1);
+        start(
+                spec -> {
+                    if (failing.get()) {
+                        failed.countDown();
+                        throw new IllegalStateException("this stack trace is part of a test");
+                    }
+                    return record(spec);
+                },
+                Duration.ZERO,
+                Duration.ofHours(1));
+        LeasedApplication blog =
+                new LeasedApplication("blog@10.0.0.7:3000", InetAddress.getByName("10.0.0.7"), http("blog"), FACTS);
+        failing.set(true);
+        CompletableFuture<ControlStatus> result = loop.change(registry -> registry.leased(blog));
+        failed.await();
+
+        // The second answer shows that a whole turn has passed.
+        loop.ask(registry -> true).join();
+        loop.ask(registry -> true).join();
+        assertThat(result).isNotDone();
+
+        failing.set(false);
+        loop.applyAgain();
+        result.get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS);
+        assertThat(last().routes()).hasSize(1);
     }
 
     /** So that a backend that drains gets no request from a load balancer that has just started. */

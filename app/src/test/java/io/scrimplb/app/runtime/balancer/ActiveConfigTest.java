@@ -157,6 +157,18 @@ final class ActiveConfigTest {
     }
 
     @Test
+    void aReloadIsInForceWhenItReturns() throws IOException {
+        // The second swap has to wait for the interval between swaps.
+        for (int size = 6; size < 10; size++) {
+            Files.writeString(file, FILE.formatted(size));
+
+            assertThat(config.reload(fresh -> {}).errors()).isEmpty();
+
+            assertThat(legacy().queue().maxWaiting()).isEqualTo(size);
+        }
+    }
+
+    @Test
     void aFaultInOneDocumentIsAProblemAndDoesNotPreventOtherChanges() {
         Configuration faulty = with(Configuration.EMPTY, "applications/blog", "{'newer':1}");
         assertThat(config.problems(faulty))

@@ -64,6 +64,17 @@ class ClientGateTest {
     }
 
     @Test
+    void aStateThatCouldNotBeAppliedIsNotInForceUntilAnotherAttemptSucceeds() {
+        applied = CompletableFuture.failedFuture(new IllegalStateException());
+        start(true);
+
+        assertThat(servesAfter(1_000)).isFalse();
+        assertThat(gate.notReady()).isNotEmpty();
+        applied = CompletableFuture.completedFuture(true);
+        assertThat(servesAfter(20)).isTrue();
+    }
+
+    @Test
     void afterAPauseClientsWaitTenSecondsAtMost() {
         runAndPause(true);
 

@@ -191,7 +191,11 @@ final class ConsoleLoginTest {
         lb.start(console(""));
         assertThat(redeem(lb, ticket).status()).isEqualTo(401);
         assertThat(who(viewer)).isEqualTo("console viewer false");
-        assertThat(ask("DELETE" + SESSION, "", bearer(viewer)).status()).isEqualTo(200);
+        var loggedOut = ask("DELETE" + SESSION, "", bearer(viewer));
+        assertThat(loggedOut.status())
+                .as("while the other load balancer is away")
+                .isEqualTo(202);
+        assertThat(loggedOut.body()).startsWith("logged out; provisional: saved on 1 of 2");
         assertThat(who(viewer)).isEqualTo("nobody");
 
         List<String> sessions = lb.admin("GET /api/v1/tokens", "", owner)

@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -161,6 +162,33 @@ class EnrollmentTest {
         worker.advance(Duration.ofSeconds(1));
         assertThat(late.context.isCaughtUp()).isFalse();
         assertThat(one.context.isCaughtUp()).isTrue();
+
+        network.lose(message -> false);
+        worker.advance(Duration.ofMillis(250));
+
+        assertThat(late.store.table().isRevoked(machine.id())).isTrue();
+        assertThat(late.context.isCaughtUp()).isTrue();
+        late.files.close();
+    }
+
+    @Test
+    void theAnswerOfALoadBalancerThatHasMissedTheRevocationTooIsNotEnough() {
+        assertCatchesUpOnlyAfterTheLossOf(message -> message.from().equals("one"));
+    }
+
+    @Test
+    void anAnswerWhoseRevocationsWereLostIsNotEnough() {
+        assertCatchesUpOnlyAfterTheLossOf(
+                message -> message.from().equals("one") && !message.topic().equals("credentials-digest"));
+    }
+
+    private void assertCatchesUpOnlyAfterTheLossOf(Predicate<SimulatedNetwork.Message> lost) {
+        MachineKey machine = MachineKey.generate();
+        network.lose(lost);
+        one.write(new Change(List.of(), Set.of(machine.id())));
+        Balancer late = new Balancer("late");
+        worker.advance(Duration.ofSeconds(3));
+        assertThat(late.context.isCaughtUp()).isFalse();
 
         network.lose(message -> false);
         worker.advance(Duration.ofMillis(250));

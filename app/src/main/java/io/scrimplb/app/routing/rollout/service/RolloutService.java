@@ -22,8 +22,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -92,6 +94,9 @@ public final class RolloutService implements Feature {
 
     /** Ids of the load balancers that were there first and have not told their roll-outs yet. */
     private final Set<String> unanswered = new HashSet<>();
+
+    /** By id of the load balancer: when it last told its roll-outs after a pause of this one, as {@link #millis}. */
+    private final Map<String, Long> answeredAt = new HashMap<>();
 
     private long ticks;
     private boolean changedByMessage;
@@ -184,6 +189,7 @@ public final class RolloutService implements Feature {
         for (Member gone : view.left()) {
             onControlThread(() -> {
                 changedByMessage |= rollouts.left(gone.id());
+                answeredAt.remove(gone.id());
                 answered(List.of(gone.id()));
             });
         }
@@ -308,7 +314,11 @@ public final class RolloutService implements Feature {
         if (batch.signal().equals(END)) {
             answered(List.of(from.id()));
             if (pauses.isStale()) {
-                long heardAt = millis();
+                answeredAt.put(from.id(), millis());
+                // The first one to answer may have missed a decision too.
+                long heardAt = peers.otherIds().stream()
+                        .mapToLong(id -> answeredAt.getOrDefault(id, Long.MIN_VALUE))
+                        .reduce(millis(), Math::min);
                 var unused = control.change(Registry::rolloutsChanged).thenRun(() -> pauses.caughtUpTo(heardAt));
             }
         } else if (batch.signal().equals(ASK)) {

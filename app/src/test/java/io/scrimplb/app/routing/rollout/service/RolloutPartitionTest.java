@@ -62,6 +62,44 @@ class RolloutPartitionTest {
     }
 
     @Test
+    void aRollBackWithASlowClockAlsoWinsRightAfterItsLoadBalancerHasJoined() {
+        c.kill();
+        fleet.run(20_000);
+        // The others get the view first, and the newcomer drops what they send before it has the view too.
+        fleet.network.delayViews((id, view) -> fleet.after(id.startsWith(c.name) ? 200 : 1, view));
+        fleet.network.lose(message ->
+                message.to().startsWith(c.name) && c.process().peers.view().isEmpty());
+        c.start();
+        fleet.run(1_000);
+        partition(c);
+
+        decide(a, RolloutAction.PROMOTE);
+        fleet.run(1_000);
+        decide(c, RolloutAction.ROLL_BACK);
+
+        partition();
+        assertAllServe("1.0.0");
+    }
+
+    @Test
+    void afterAPauseTheAnswerOfALoadBalancerThatHasMissedTheDecisionTooIsNotEnough() {
+        decide(a, RolloutAction.PROMOTE);
+        // No view changes, and nothing from the first load balancer arrives.
+        fleet.network.delayViews((id, view) -> {});
+        fleet.network.lose(message -> message.from().startsWith(a.name));
+        c.pause(9_000);
+        decide(a, RolloutAction.ROLL_BACK);
+        fleet.run(9_000);
+        assertThat(site.at(c).isReady()).isFalse();
+
+        fleet.network.lose(message -> false);
+        fleet.run(1_100);
+
+        assertThat(site.at(c).isReady()).isTrue();
+        assertThat(site.at(c).serves()).containsExactly("1.0.0");
+    }
+
+    @Test
     void aLoadBalancerThatCatchesUpAfterAPauseIsNotReadyBeforeItHasTheDecisions() {
         decide(a, RolloutAction.PROMOTE);
         partition(c);
