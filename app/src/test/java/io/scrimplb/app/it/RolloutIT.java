@@ -27,7 +27,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Tag;
@@ -128,16 +127,7 @@ class RolloutIT {
         Site site = new Site(rig, directory);
         Embedded busy = balancer(site, "a");
         Embedded idle = balancer(site, "b");
-        // Each client gets its connection to the old version now. One that is opened at the moment of the stop would be
-        // reset.
-        CountDownLatch connected = new CountDownLatch(Load.CONNECTIONS);
-        TestEndpoint old = rig.closing(TestEndpoint.of((request, in, out) -> {
-            if (request.target().equals("/load")) {
-                connected.countDown();
-                connected.await();
-            }
-            TestEndpoint.reply(out, "1");
-        }));
+        TestEndpoint old = rig.closing(TestEndpoint.named("1"));
         TestEndpoint next = rig.closing(TestEndpoint.named("2"));
         announce(busy, "1.0.0", old, "{}");
         awaitVersions(idle.admin(), "catalog", "1.0.0 serving");
@@ -147,7 +137,7 @@ class RolloutIT {
                 "announcements/catalog-2.0.0?lease=10m",
                 "{\"application-port\": " + next.port() + ", \"health\": {\"down\": 100}}");
         awaitVersions(idle.admin(), "catalog", "1.0.0 serving, 2.0.0 waiting");
-        Load load = rig.closing(new Load(busy.port(), "catalog.test", "/load", STORY_RATE));
+        Load load = rig.closing(new Load(busy.port(), "catalog.test", STORY_RATE));
         Waiting.until("the old version serves", () -> load.answered() > 100);
 
         old.close();
