@@ -118,7 +118,8 @@ public final class ConsoleDomain implements AutoCloseable {
     }
 
     private static String fingerprint(Optional<LoginConfig> login) {
-        return login.map(one -> one.name() + "/" + one.headers().hashCode()).orElse("none");
+        return login.map(one -> one.name() + "/" + String.join(",", one.headers()))
+                .orElse("none");
     }
 
     @Override

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * Reads an application from the labels of a container. A label is {@code scrimp.} and the full name of a key. Lists are separated by commas,
  * and objects are written in YAML or JSON, or as one label for each key.
  *
- * <p>Any image can bring labels. So they can name no address, no file and no environment variable of this host.
+ * <p>Labels may come from an image. So they can name no address, no file and no environment variable of this host.
  */
 public final class ApplicationLabels {
     /** The first part of each label. */

@@ -1,6 +1,10 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.proxy.filter.ErrorPagesFilter;
+import io.scrimplb.proxy.filter.LogFilter;
+import io.scrimplb.proxy.filter.TraceFilter;
 import io.scrimplb.proxy.spec.BalancePolicy;
+import io.scrimplb.proxy.spec.CompressSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
@@ -29,6 +33,21 @@ public record ApplicationSettings(
     /** Whether a key protects the application. */
     public static boolean protects(String key) {
         return SettingsSchema.names(Setting.Trait.PROTECTIVE).contains(key);
+    }
+
+    /** Whether both have the same filters in the same order, apart from those for logging, tracing, compression and error pages. */
+    public boolean hasFiltersOf(ApplicationSettings other) {
+        return filters.equals(other.filters) || decidingFilters().equals(other.decidingFilters());
+    }
+
+    /** The filters that can affect which requests reach the application, and in what form. */
+    private List<FilterSpec> decidingFilters() {
+        return filters.stream()
+                .filter(filter -> !(filter instanceof LogFilter
+                        || filter instanceof TraceFilter
+                        || filter instanceof CompressSpec
+                        || filter instanceof ErrorPagesFilter))
+                .toList();
     }
 
     /** The keys whose values differ from those of other settings. */

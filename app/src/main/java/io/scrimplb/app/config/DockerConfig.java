@@ -28,8 +28,9 @@ import java.util.Set;
  *
  * @param socket of the engine: a Unix socket, or a host that is not looked up yet. Empty to search for it
  * @param labels those of other programs that it reads too
+ * @param trustsImages whether the labels and variables that a container inherits from its image count as its own
  */
-public record DockerConfig(Optional<SocketAddress> socket, Set<Labels> labels) {
+public record DockerConfig(Optional<SocketAddress> socket, Set<Labels> labels, boolean trustsImages) {
     /** Whose labels it reads. */
     public enum Labels {
         SCRIMP,
@@ -39,6 +40,9 @@ public record DockerConfig(Optional<SocketAddress> socket, Set<Labels> labels) {
 
     /** The key, and the subject of the problems with containers. */
     public static final String NAME = "docker";
+
+    /** The full name of the key for {@link #trustsImages}. */
+    public static final String TRUST_IMAGES_KEY = "backend-config.docker.trust-images";
 
     private static final String TCP = "tcp://";
 
@@ -55,9 +59,14 @@ public record DockerConfig(Optional<SocketAddress> socket, Set<Labels> labels) {
             "labels",
             new ListType<>("scrimp, traefik, virtual-host", ScalarTypes.choice("kind of labels", Labels.class)),
             "Labels of other programs to read too: traefik, and virtual-host for the variables of nginx-proxy.");
+    private static final Key<Boolean> TRUST_IMAGES = Key.of(
+                    "trust-images",
+                    ScalarTypes.BOOLEAN,
+                    "Whether labels and variables that a container inherits from its image count as its own. Any image can then claim names and domains.")
+            .defaultsTo("false");
     static final Key<Values> DOCKER = Key.of(
             NAME,
-            ObjectType.withShorthand(ENABLED, SOCKET, LABELS),
+            ObjectType.withShorthand(ENABLED, SOCKET, LABELS, TRUST_IMAGES),
             "Announces the containers of Docker or Podman by their labels. Only a backend does, never a load balancer. Off by default. See [Containers](../how-to/docker.md).");
 
     public DockerConfig {
@@ -91,6 +100,7 @@ public record DockerConfig(Optional<SocketAddress> socket, Set<Labels> labels) {
     static Optional<DockerConfig> of(Values backend) {
         return backend.find(DOCKER)
                 .filter(docker -> docker.need(ENABLED))
-                .map(docker -> new DockerConfig(docker.find(SOCKET), Set.copyOf(docker.need(LABELS))));
+                .map(docker -> new DockerConfig(
+                        docker.find(SOCKET), Set.copyOf(docker.need(LABELS)), docker.need(TRUST_IMAGES)));
     }
 }

@@ -1,7 +1,9 @@
 package io.scrimplb.app.containers;
 
 import io.scrimplb.app.config.ApplicationConfig;
+import io.scrimplb.app.config.ApplicationDefaults;
 import io.scrimplb.app.config.ApplicationLabels;
+import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.config.ConfigException;
 import io.scrimplb.app.config.DockerConfig;
 import io.scrimplb.app.config.UnreadableDefinitions;
@@ -15,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,21 +25,40 @@ import org.jspecify.annotations.Nullable;
  *
  * @param applications none if there is a problem
  * @param problems why it is not served, one line each
- * @param closed if it is not served: its applications with nothing but their names and routes, as far as those can be read
+ * @param closed its applications with nothing but their names and routes, as far as those can be read; they count if there is a problem
+ * @param service the same for the replicas of a Compose service, and for a container that replaces one of the same name
  * @param joins whether it is a further endpoint of an application with the same routes, if that one says so too. Otherwise its name decides
  */
 record ContainerLabels(
-        List<Labelled> applications, List<String> problems, List<ApplicationConfig> closed, boolean joins) {
+        List<Labelled> applications,
+        List<String> problems,
+        List<ApplicationConfig> closed,
+        String service,
+        boolean joins) {
     /**
      * An application at a port of the container.
      *
      * @param replaced the same for the time in which its last container is replaced
+     * @param settings those of {@code config}, as a load balancer without defaults would read them
      */
-    record Labelled(ApplicationConfig config, ApplicationConfig replaced) {}
+    record Labelled(ApplicationConfig config, ApplicationConfig replaced, ApplicationSettings settings) {
+        Labelled(ApplicationConfig config, ApplicationConfig replaced) {
+            this(
+                    config,
+                    replaced,
+                    ApplicationDefaults.BUILT_IN
+                            .of("", config.options().settings(), refusal -> {})
+                            .orElseThrow());
+        }
+    }
 
-    private static final ContainerLabels NONE = new ContainerLabels(List.of(), List.of(), List.of(), false);
+    static final ContainerLabels NONE = new ContainerLabels(List.of(), List.of(), List.of(), "", false);
+    static final String COMPOSE = "com.docker.compose.";
+
+    /** The labels that name a service of Compose. */
+    static final List<String> SERVICE = List.of(COMPOSE + "project", COMPOSE + "service");
+
     private static final String PREFIX = ApplicationLabels.ROOT + ".";
-    private static final String COMPOSE = "com.docker.compose.";
     private static final int MAX_NAME_CHARS = 64;
     private static final int MAX_PROBLEMS = 5;
 
@@ -99,13 +121,33 @@ record ContainerLabels(
         // nginx-proxy balances all containers of one host.
         boolean joins = !own.containsKey(NAME)
                 && ((translated && virtualHost) || !container.labels().containsKey(COMPOSE + "service"));
-        return problems.isEmpty()
-                ? new ContainerLabels(applications, List.of(), List.of(), joins)
-                : new ContainerLabels(
-                        List.of(),
-                        problems.stream().distinct().limit(MAX_PROBLEMS).toList(),
-                        closed,
-                        joins);
+        return new ContainerLabels(
+                problems.isEmpty() ? applications : List.of(),
+                problems.stream().distinct().limit(MAX_PROBLEMS).toList(),
+                closed,
+                service(container),
+                joins);
+    }
+
+    /** Whether the container does not ask to be served. */
+    boolean isEmpty() {
+        return applications.isEmpty() && problems.isEmpty();
+    }
+
+    /** The same labels for a container that is not served, with one more reason. */
+    ContainerLabels refused(Container container, String why) {
+        List<String> all = new ArrayList<>(problems);
+        all.add("container " + QuotedText.printable(container.name()) + " is not served: " + why);
+        return new ContainerLabels(List.of(), all, closed, service, joins);
+    }
+
+    /** Unlike the name of the application, it cannot be the same for different services by chance. */
+    private static String service(Container container) {
+        return container.labels().containsKey(COMPOSE + "service")
+                ? SERVICE.stream()
+                        .map(label -> container.labels().getOrDefault(label, ""))
+                        .collect(Collectors.joining("/"))
+                : container.name();
     }
 
     private static Labelled application(Container container, Map<String, String> written) throws ConfigException {

@@ -7,6 +7,7 @@ import io.scrimplb.app.containers.ContainerLabels.Labelled;
 import io.scrimplb.app.containers.ContainerNetworks.Way;
 import io.scrimplb.app.containers.engine.Container;
 import io.scrimplb.app.containers.engine.Container.State;
+import io.scrimplb.app.containers.engine.Image;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.NamedEndpoint;
@@ -22,12 +23,15 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The containers of an engine, and the applications that follow from them. A container is an endpoint while it runs, is healthy, has
- * accepted a connection unless it uses UDP, and has not been asked to end. An application without such a container keeps its routes and filters. Has no I/O
- * and no clock. Not thread-safe.
+ * accepted a connection unless it uses UDP, and has not been asked to end. An application without such a container keeps its routes and filters.
+ *
+ * <p>An application belongs to the service of its first container. Containers of other services join it only with the same filters and
+ * routes, or stand in while none of its own is ready. Has no I/O and no clock. Not thread-safe.
  */
 final class ContainerTable {
     /** So long after its last container was deleted, an application counts as being replaced. Then it counts as removed. */
@@ -54,6 +58,7 @@ final class ContainerTable {
 
     private static final class Entry {
         private Container container;
+        private Image image;
         private ContainerLabels labels;
 
         /** When it got its present state. */
@@ -70,7 +75,8 @@ final class ContainerTable {
         /** The ways that have failed, by port. */
         private final Map<Integer, List<Way>> tried = new HashMap<>();
 
-        Entry(Container container, ContainerLabels labels, Instant since) {
+        Entry(Container container, Image image, ContainerLabels labels, Instant since) {
+            this.image = image;
             this.container = container;
             this.labels = labels;
             this.since = since;
@@ -91,10 +97,33 @@ final class ContainerTable {
         }
     }
 
+    /** A container that asks to be an endpoint of an application. */
+    private record Candidate(Entry entry, Labelled application) {
+        /** Empty unless it can take requests. */
+        Optional<Way> way() {
+            return Optional.ofNullable(entry.ways.get(application.config().applicationPort()))
+                    .filter(way -> entry.isUp());
+        }
+
+        String service() {
+            return entry.labels.service();
+        }
+    }
+
     /** An application that has containers, or had until lately. */
     private static final class Known {
         private Labelled latest;
         private boolean joins;
+
+        /** The service to which it belongs; null while only containers with wrong labels have asked for it. */
+        private @Nullable String owner;
+
+        /** When the owner last had a container. */
+        private Instant ownerSeen = Instant.EPOCH;
+
+        /** The oldest first. */
+        private List<Candidate> candidates = new ArrayList<>();
+
         private Instant lastSeen = Instant.EPOCH;
         private Instant lastReady = Instant.EPOCH;
         private List<Entry> entries = new ArrayList<>();
@@ -102,6 +131,12 @@ final class ContainerTable {
 
         Known(Labelled latest) {
             this.latest = latest;
+        }
+
+        /** One with a wrong label counts too, and so does one that has a stand-in. */
+        boolean hasContainerOfOwner() {
+            return Stream.concat(entries.stream(), candidates.stream().map(Candidate::entry))
+                    .anyMatch(entry -> entry.labels.service().equals(owner));
         }
     }
 
@@ -113,18 +148,36 @@ final class ContainerTable {
         this.kinds = kinds;
     }
 
+    /** What is known about the image of a container; empty if it has not been inspected with success. */
+    Optional<Image> imageOf(Container container) {
+        return Optional.ofNullable(entries.get(container.id()))
+                .filter(entry -> entry.container.image().equals(container.image()) && !entry.labels.isEmpty())
+                .map(entry -> entry.image)
+                .filter(image -> image.failure().isEmpty());
+    }
+
+    /** The ids of the containers that are not served because their images could not be inspected. */
+    List<String> withUnknownImages() {
+        return entries.values().stream()
+                .filter(entry -> entry.image.failure().isPresent())
+                .map(entry -> entry.container.id())
+                .toList();
+    }
+
     /** Takes what the engine says now. */
-    void put(Container container, Instant now) {
+    void put(Container container, Image image, Instant now) {
         Entry entry = entries.computeIfAbsent(
-                container.id(), id -> new Entry(container, ContainerLabels.read(container, kinds), now));
+                container.id(), id -> new Entry(container, image, InheritedLabels.read(container, image, kinds), now));
         Container before = entry.container;
         entry.container = container;
         entry.outdated = false;
         if (!before.name().equals(container.name())
                 || !before.exposed().equals(container.exposed())
                 || !before.exposedUdp().equals(container.exposedUdp())
-                || !before.labels().equals(container.labels())) {
-            entry.labels = ContainerLabels.read(container, kinds);
+                || !before.labels().equals(container.labels())
+                || !entry.image.equals(image)) {
+            entry.image = image;
+            entry.labels = InheritedLabels.read(container, image, kinds);
         }
         boolean sameRun = before.run().equals(container.run());
         if (!sameRun || before.state() != container.state()) {
@@ -213,8 +266,10 @@ final class ContainerTable {
      */
     Result result(Instant now, boolean connected) {
         for (Known known : applications.values()) {
-            known.lastSeen = known.entries.isEmpty() && connected ? known.lastSeen : now;
+            known.lastSeen = known.entries.isEmpty() && known.candidates.isEmpty() && connected ? known.lastSeen : now;
             known.lastReady = known.endpoints.isEmpty() ? known.lastReady : now;
+            known.ownerSeen = known.hasContainerOfOwner() || !connected ? now : known.ownerSeen;
+            known.candidates = new ArrayList<>();
             known.entries = new ArrayList<>();
             known.endpoints = new ArrayList<>();
         }
@@ -236,10 +291,15 @@ final class ContainerTable {
             }
         }
         List<ApplicationConfig> announced = new ArrayList<>();
-        oldestFirst.forEach(entry -> entry.labels.closed().forEach(routes -> announced.add(close(entry, routes))));
+        applications.forEach((name, known) -> admit(name, known, now, problems));
+        oldestFirst.stream()
+                .filter(entry -> !entry.labels.problems().isEmpty())
+                .forEach(entry -> entry.labels.closed().forEach(routes -> announced.add(close(entry, routes))));
         applications
                 .values()
-                .removeIf(known -> known.entries.isEmpty() && !now.isBefore(known.lastSeen.plus(REPLACEMENT)));
+                .removeIf(known -> known.entries.isEmpty()
+                        && known.candidates.isEmpty()
+                        && !now.isBefore(known.lastSeen.plus(REPLACEMENT)));
         Map<String, List<String>> containers = new HashMap<>();
         applications.forEach((name, known) -> {
             announced.addAll(known.endpoints);
@@ -261,21 +321,78 @@ final class ContainerTable {
     private void add(Entry entry, Labelled application) {
         String name = nameFor(entry, application.config());
         Known known = applications.computeIfAbsent(name, unknown -> new Known(application));
-        known.latest = application;
-        known.joins = entry.labels.joins();
-        known.entries.add(entry);
-        Way way = entry.ways.get(application.config().applicationPort());
-        if (way != null && entry.isUp()) {
-            String host = way.plain() ? null : way.address().getAddress().getHostAddress();
-            NamedEndpoint endpoint = endpoint(entry.container.name()).at(host, way.network());
-            // The newest first, because its settings count.
-            known.endpoints.add(
-                    0,
-                    application
-                            .config()
-                            .named(name)
-                            .at(way.address().getPort(), Optional.empty(), Optional.of(endpoint)));
+        if (known.owner == null || entry.labels.service().equals(known.owner)) {
+            known.owner = entry.labels.service();
+            known.joins = entry.labels.joins();
         }
+        known.candidates.add(new Candidate(entry, application));
+    }
+
+    /** Decides which candidates take part, and makes endpoints of those that are ready. */
+    private static void admit(String name, Known known, Instant now, List<String> problems) {
+        if (known.candidates.isEmpty()) {
+            return;
+        }
+        if (newestOf(known.owner, known).isEmpty() && !now.isBefore(known.ownerSeen.plus(REPLACEMENT))) {
+            known.owner = known.candidates.get(0).service();
+        }
+        newestOf(known.owner, known).ifPresent(newest -> known.latest = newest.application());
+        String serving = servingService(known);
+        Labelled inForce = newestOf(serving, known).map(Candidate::application).orElse(known.latest);
+        for (Candidate candidate : known.candidates) {
+            Labelled application = candidate.application();
+            boolean sameFilters = application.settings().hasFiltersOf(inForce.settings());
+            if (candidate.service().equals(serving)
+                    || (sameFilters && application.config().hasRoutesOf(inForce.config()))) {
+                known.entries.add(candidate.entry());
+                // The newest first, because its settings count.
+                candidate.way().ifPresent(way -> known.endpoints.add(0, endpoint(name, candidate, way)));
+            } else if (candidate.entry().isUp()) {
+                problems.add("container "
+                        + QuotedText.printable(candidate.entry().container.name())
+                        + " is not served: the application " + name + " belongs to "
+                        + QuotedText.printable(String.valueOf(serving))
+                        + ", which has other " + (sameFilters ? "domains or paths" : "filters")
+                        + "; give both the same labels, give this one another scrimp.name, or remove the other one");
+            }
+        }
+    }
+
+    /** The owner, unless it is neither ready nor asleep, and another service can stand in for it on all its routes. */
+    private static @Nullable String servingService(Known known) {
+        ApplicationConfig wanted = known.latest.config();
+        List<String> ready = known.candidates.stream()
+                .filter(candidate -> candidate.way().isPresent())
+                .filter(candidate -> candidate.service().equals(known.owner)
+                        || covers(candidate.application().config(), wanted))
+                .map(Candidate::service)
+                .toList();
+        return ready.isEmpty() || ready.contains(known.owner) || wanted.sleep().isPresent()
+                ? known.owner
+                : ready.get(0);
+    }
+
+    private static boolean covers(ApplicationConfig one, ApplicationConfig other) {
+        return one.listenPort().equals(other.listenPort())
+                && one.domains().containsAll(other.domains())
+                && one.paths().containsAll(other.paths());
+    }
+
+    /** The newest candidate of a service that is ready, or else its newest one. */
+    private static Optional<Candidate> newestOf(@Nullable String service, Known known) {
+        return known.candidates.stream()
+                .filter(candidate -> candidate.service().equals(service))
+                .reduce((older, newer) -> older.way().isPresent() && newer.way().isEmpty() ? older : newer);
+    }
+
+    private static ApplicationConfig endpoint(String name, Candidate candidate, Way way) {
+        String host = way.plain() ? null : way.address().getAddress().getHostAddress();
+        NamedEndpoint endpoint = endpoint(candidate.entry().container.name()).at(host, way.network());
+        return candidate
+                .application()
+                .config()
+                .named(name)
+                .at(way.address().getPort(), Optional.empty(), Optional.of(endpoint));
     }
 
     /** {@code docker run} gives the next container of an application another name, so there the routes decide. */

@@ -10,6 +10,7 @@ import io.scrimplb.app.containers.engine.Container;
 import io.scrimplb.app.containers.engine.EngineClient;
 import io.scrimplb.app.containers.engine.EngineClient.Answer;
 import io.scrimplb.app.containers.engine.EngineSocket;
+import io.scrimplb.app.containers.engine.Image;
 import io.scrimplb.app.process.SocketTable;
 import io.scrimplb.app.process.Worker;
 import io.scrimplb.seed.io.Backoff;
@@ -75,6 +76,8 @@ public final class ContainerWatcher implements AutoCloseable {
             "remove",
             "connect",
             "disconnect");
+
+    private record Description(Container container, Image image) {}
 
     private final DockerConfig config;
     private final Map<String, String> environment;
@@ -234,6 +237,7 @@ public final class ContainerWatcher implements AutoCloseable {
             list();
         }
         toInspect.addAll(undescribed.keySet());
+        toInspect.addAll(table.withUnknownImages());
         update();
     }
 
@@ -329,21 +333,46 @@ public final class ContainerWatcher implements AutoCloseable {
             if (inspecting.size() < MAX_INSPECTIONS && inspecting.add(id)) {
                 toInspect.remove(id);
                 var unused = engine.get("/containers/" + id + "/json")
-                        .whenCompleteAsync((json, failure) -> inspected(id, json, failure), worker);
+                        .thenComposeAsync(this::describe, worker)
+                        .whenCompleteAsync((description, failure) -> inspected(id, description, failure), worker);
             }
         }
     }
 
-    private void inspected(String id, JsonNode json, @Nullable Throwable failure) {
+    /** Empty if the container is gone. */
+    private CompletableFuture<Optional<Description>> describe(JsonNode json) {
+        if (json.isMissingNode()) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        Container container = Container.of(json, VirtualHostVariables.NAMES);
+        return imageOf(container).thenApply(image -> Optional.of(new Description(container, image)));
+    }
+
+    /** Asks the engine only if the answer can matter, and is not known yet. */
+    private CompletableFuture<Image> imageOf(Container container) {
+        if (config.trustsImages()
+                || container.image().isEmpty()
+                || ContainerLabels.read(container, config.labels()).isEmpty()) {
+            return CompletableFuture.completedFuture(Image.NONE);
+        }
+        return table.imageOf(container)
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(() -> engine.get("/images/" + container.image() + "/json")
+                        .handle((json, failure) -> failure == null
+                                ? Image.of(json, VirtualHostVariables.NAMES)
+                                : Image.unknown(reason(failure))));
+    }
+
+    private void inspected(String id, Optional<Description> description, @Nullable Throwable failure) {
         inspecting.remove(id);
         undescribed.remove(id);
         boolean current = !overtaken.remove(id);
         if (failure != null) {
             undescribed.put(id, reason(failure));
-        } else if (json.isMissingNode()) {
+        } else if (description.isEmpty()) {
             table.remove(id);
         } else if (current) {
-            table.put(Container.of(json, VirtualHostVariables.NAMES), Instant.now());
+            table.put(description.get().container(), description.get().image(), Instant.now());
         }
         update();
     }

@@ -25,7 +25,7 @@ class ContainerServiceTest {
     void onlyTheReplicasOfTheNewestImageAreStarted() throws Exception {
         try (ScriptedEngine engine = new ScriptedEngine(directory);
                 ContainerWatcher watcher = new ContainerWatcher(
-                        new DockerConfig(Optional.of(UnixDomainSocketAddress.of(engine.socket())), Set.of()),
+                        new DockerConfig(Optional.of(UnixDomainSocketAddress.of(engine.socket())), Set.of(), false),
                         Map.of(),
                         true)) {
             engine.listen();

@@ -5,13 +5,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.containers.engine.Container;
+import io.scrimplb.app.containers.engine.Image;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class ContainerTableTest {
     private static final String ADMIN = "scrimp.paths=/admin";
@@ -24,7 +28,9 @@ final class ContainerTableTest {
 
     private void run(String name, String... labels) {
         table.put(
-                Container.of(container(name, "172.17.0.2", 80, labels).put("Created", now.toString()), Set.of()), now);
+                Container.of(container(name, "172.17.0.2", 80, labels).put("Created", now.toString()), Set.of()),
+                Image.NONE,
+                now);
         reach();
     }
 
@@ -134,7 +140,7 @@ final class ContainerTableTest {
 
     @Test
     void aPortThatStaysClosedBecomesAProblem() {
-        table.put(Container.of(container("web", "172.17.0.2", 80, DOMAIN), Set.of()), now);
+        table.put(Container.of(container("web", "172.17.0.2", 80, DOMAIN), Set.of()), Image.NONE, now);
         var way = new ContainerNetworks.Way(new InetSocketAddress("172.17.0.2", 80), false, null, false);
         table.unreached().forEach(port -> table.searched(port, List.of(way), Optional.empty()));
 
@@ -159,6 +165,86 @@ final class ContainerTableTest {
         table.interrupted("admin");
         assertThat(after(Duration.ofDays(1))).containsExactly("admin?", "other/other");
         assertThat(applications().get(0).domains()).containsExactly("a.test");
+    }
+
+    private static String[] service(String project, String service, String... labels) {
+        return Stream.concat(
+                        Stream.of("com.docker.compose.project=" + project, "com.docker.compose.service=" + service),
+                        Stream.of(labels))
+                .toArray(String[]::new);
+    }
+
+    private List<String> problems() {
+        return table.result(now, connected).problems();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"scrimp.name=vault", "scrimp.port=80"})
+    void anotherContainerWithOtherFiltersJoinsNeitherByNameNorByRoutes(String label) {
+        run("vault", DOMAIN, ALLOW, label);
+        run("intruder", DOMAIN, label, "scrimp.filters.0.rewrite.path=/admin");
+
+        assertThat(after(Duration.ofDays(1))).containsExactly("vault/vault");
+        assertThat(problems())
+                .singleElement()
+                .asString()
+                .contains("intruder is not served", "belongs to vault", "other filters");
+    }
+
+    @Test
+    void aServiceKeepsItsApplicationWhenItIsRecreatedAfterARefusedOne() {
+        run("vault-1", service("bank", "vault", DOMAIN, ALLOW));
+        run("intruder", DOMAIN, "scrimp.name=bank-vault");
+
+        table.remove("vault-1");
+        after(Duration.ofSeconds(5));
+        run("vault-2", service("bank", "vault", DOMAIN, "scrimp.filters.0.allow=192.0.2.1"));
+
+        assertThat(after(Duration.ofDays(1))).containsExactly("bank-vault/vault-2");
+    }
+
+    @Test
+    void theNewestReplicaOfAServiceComesFirstWithItsNewFilters() {
+        run("web-1", service("blog", "web", DOMAIN));
+        run("web-2", service("blog", "web", DOMAIN, ALLOW));
+
+        assertThat(after(Duration.ZERO)).containsExactly("blog-web/web-2", "blog-web/web-1");
+        assertThat(problems()).isEmpty();
+    }
+
+    @Test
+    void aContainerWithOtherFiltersServesWhenTheOldOneStopsAndOwnsTheNameWhenThatIsGone() {
+        run("blue", DOMAIN, "scrimp.name=site");
+        run("green", DOMAIN, "scrimp.name=site", ALLOW);
+
+        table.interrupted("blue");
+        assertThat(after(Duration.ZERO)).containsExactly("site/green");
+        assertThat(problems()).isEmpty();
+
+        table.remove("blue");
+        after(ContainerTable.REPLACEMENT);
+        run("blue", DOMAIN, "scrimp.name=site");
+        assertThat(after(Duration.ZERO)).containsExactly("site/green");
+    }
+
+    @Test
+    void aStandInDoesNotOpenThePathOfAStoppedContainer() {
+        run("admin", DOMAIN, ADMIN, ALLOW);
+        run("other", "scrimp.domains=b.test", "scrimp.name=admin");
+
+        table.interrupted("admin");
+
+        assertThat(after(Duration.ofDays(1))).containsExactly("admin?");
+        assertThat(applications().get(0).paths()).containsExactly("/admin");
+    }
+
+    @Test
+    void servicesWhoseNamesAreJoinedToTheSameTextDoNotShareRequests() {
+        run("one", service("a-b", "c", DOMAIN));
+        run("two", service("a", "b-c", "scrimp.domains=b.test"));
+
+        assertThat(after(Duration.ZERO)).containsExactly("a-b-c/one");
+        assertThat(problems()).singleElement().asString().contains("two is not served", "another scrimp.name");
     }
 
     @Test

@@ -56,7 +56,9 @@ final class ContainerWatcherTest {
         port = RefusingAddress.portForLater();
         engine = new ScriptedEngine(directory);
         watcher = new ContainerWatcher(
-                new DockerConfig(Optional.empty(), Set.of()), Map.of("DOCKER_HOST", "unix://" + engine.socket()), true);
+                new DockerConfig(Optional.empty(), Set.of(), false),
+                Map.of("DOCKER_HOST", "unix://" + engine.socket()),
+                true);
         listen("127.0.0.1");
     }
 
@@ -264,7 +266,7 @@ final class ContainerWatcherTest {
     void aWrongLabelAffectsOnlyItsContainer() throws IOException {
         watch(web("web-1"), container("bad", "127.0.0.1", port, "scrimp.domians=bad.test"));
 
-        awaitAnnounced("blog-web/web-1");
+        awaitAnnounced("bad?", "blog-web/web-1");
         awaitProblem("container bad");
         assertThat(problems)
                 .singleElement()

@@ -33,6 +33,7 @@ public final class ScriptedEngine implements AutoCloseable {
 
     private final Path socket;
     private final Map<String, ObjectNode> containers = new ConcurrentHashMap<>();
+    private final Map<String, ObjectNode> images = new ConcurrentHashMap<>();
     private final List<SocketChannel> subscribers = new CopyOnWriteArrayList<>();
     private final List<String> requests = new CopyOnWriteArrayList<>();
     private final Set<String> failing = ConcurrentHashMap.newKeySet();
@@ -102,6 +103,21 @@ public final class ScriptedEngine implements AutoCloseable {
                 // The engine has stopped.
             }
         });
+    }
+
+    /**
+     * Runs a container of an image with labels. As Docker does, it copies those that the container lacks.
+     *
+     * @param labels of the image, each as {@code NAME=VALUE}
+     */
+    public void runFromImage(ObjectNode container, String... labels) {
+        String id = "sha256:" + container.path("Id").asText();
+        ObjectNode image = container(id, "", 0, labels);
+        images.put(id, image);
+        image.at("/Config/Labels")
+                .properties()
+                .forEach(label -> container.withObject("/Config/Labels").putIfAbsent(label.getKey(), label.getValue()));
+        run(container.put("Image", id));
     }
 
     public void run(ObjectNode container) {
@@ -219,6 +235,9 @@ public final class ScriptedEngine implements AutoCloseable {
             return list;
         }
         String id = request.split("/", -1)[2];
+        if (request.startsWith("GET /images/")) {
+            return images.getOrDefault(id, JSON.createObjectNode());
+        }
         if (request.endsWith("/start")) {
             start(id);
         } else if (request.endsWith("/stop")) {

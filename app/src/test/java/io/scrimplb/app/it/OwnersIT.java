@@ -8,6 +8,7 @@ import io.scrimplb.membership.PortRange;
 import io.scrimplb.membership.Role;
 import io.scrimplb.membership.trust.ClusterSecret;
 import io.scrimplb.membership.trust.JoinToken;
+import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
@@ -15,6 +16,7 @@ import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -37,11 +39,7 @@ class OwnersIT {
 
     @Test
     void onlyTheOwnerGetsThePassword() throws Exception {
-        site = new Site(rig, directory);
-        port = Ports.listen();
-        balancer = site.balancer(config -> config.put("cluster-secret", secret.reveal())
-                .withObjectProperty("load-balancer-config")
-                .put("state-dir", directory.resolve("state").toString()));
+        startBalancer();
         put("blog", "{" + FILTERS.formatted("plain") + "}");
         tenant("evil.test");
         Waiting.until("the intruder is served", () -> answer("evil.test").startsWith("evil.test"));
@@ -73,17 +71,65 @@ class OwnersIT {
                 .contains("X-Password");
     }
 
+    @Test
+    @Tag(Part.SCENARIOS)
+    void aTokenOwnsItsDomainBeforeItsFirstUseAndAfterARestartUntilItIsRevoked() throws Exception {
+        startBalancer();
+        put("blog@blog.test:" + port, "{" + FILTERS.formatted("secret") + "}");
+        issue("blog", token("blog.test", 3_600));
+        issue("expiring", token("other.test", 5));
+
+        tenant("*.test", "blog.test,other.test");
+        Waiting.until(
+                "the wide token gets the domain of the expired one",
+                () -> answer("other.test").startsWith("*.test"));
+        assertThat(answer("blog.test")).doesNotStartWith("*.test");
+
+        balancer.process().term();
+        balancer.process().awaitExit();
+        balancer.admin().awaitStarted(site.again(balancer).process());
+        Waiting.until("it is served again", () -> answer("other.test").startsWith("*.test"));
+        assertThat(answer("blog.test")).doesNotStartWith("*.test");
+
+        send(balancer.admin().port(), "POST", "/api/v1/revocations", "{\"name\": \"blog\"}");
+        awaitAnswer("*.test secret");
+    }
+
+    private void startBalancer() throws IOException {
+        site = new Site(rig, directory);
+        port = Ports.listen();
+        balancer = site.balancer(config -> config.put("cluster-secret", secret.reveal())
+                .withObjectProperty("load-balancer-config")
+                .put("state-dir", directory.resolve("state").toString()));
+    }
+
+    private void issue(String name, JoinToken token) throws Exception {
+        send(
+                balancer.admin().port(),
+                "POST",
+                "/api/v1/tokens",
+                Site.object().put("name", name).put("token", token.reveal()).toString());
+    }
+
+    private JoinToken token(String domain, int seconds) {
+        Claims claims = new Claims(List.of(domain), List.of(PortRange.of(port)));
+        return JoinToken.create(secret, Role.BACKEND, claims, Instant.now().plusSeconds(seconds));
+    }
+
     /** Starts a backend with a token for one domain, and returns its admin port. */
     private int tenant(String domain) throws IOException {
+        return tenant(domain, domain);
+    }
+
+    /** @param claimed the domains of its application, separated by commas */
+    private int tenant(String domain, String claimed) throws IOException {
         TestEndpoint endpoint = rig.closing(TestEndpoint.of((request, in, out) ->
                 TestEndpoint.reply(out, domain + " " + request.headers().get("x-password"))));
-        Claims claims = new Claims(List.of(domain), List.of(PortRange.of(port)));
-        JoinToken token =
-                JoinToken.create(secret, Role.BACKEND, claims, Instant.now().plusSeconds(3_600));
+        JoinToken token = token(domain, 3_600);
         int admin = Ports.any();
         Path file = site.backendFile(
                 config -> config.put("join-token", token.reveal()).put("admin-address", "127.0.0.1:" + admin));
-        rig.scrimp("backend", "-c", file.toString(), "--app", "blog=" + endpoint.port() + "," + domain + "@" + port)
+        rig.scrimp("backend", "-c", file.toString(), "--app", "blog=" + endpoint.port() + "," + claimed + "@" + port)
                 .start();
         return admin;
     }

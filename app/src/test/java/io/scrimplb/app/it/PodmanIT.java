@@ -147,6 +147,33 @@ class PodmanIT {
     }
 
     @Test
+    void onlyTheLabelsOfAContainerCountAndNotThoseOfItsImage() throws Exception {
+        Fabric fabric = rig.closing(Fabric.createOrSkip());
+        fabric.server("host", 11);
+        Podman podman = new Podman(rig, fabric, "host", directory);
+        podman.image("plain", SLEEPER);
+        podman.create("original", "plain", "--label=scrimp.name=vault", "--label=scrimp.domains=vault.test");
+        podman.command("commit", "--quiet", "original", "labelled");
+        podman.command("rm", "original");
+        podman.create("inherits", "labelled");
+        podman.create("own", "labelled", "--label=scrimp.domains=own.test");
+
+        Scrimp backend = rig.scrimp("backend", "--join", "127.0.0.1", "--docker")
+                .under(fabric.on("host"))
+                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .environment("DOCKER_HOST", "unix://" + podman.socket())
+                .start();
+        Scrimp balancer = rig.scrimp("lb")
+                .under(fabric.on("host"))
+                .environment("SCRIMP_CLUSTER_SECRET", ContainersIT.SECRET)
+                .start();
+
+        backend.awaitLog("container inherits is not served: labels and variables of its image are ignored");
+        balancer.awaitLog("application own");
+        assertThat(balancer.stderr()).noneMatch(line -> line.contains("vault"));
+    }
+
+    @Test
     void fiftyRequestsAtOnceWakeASleepingContainerOnce() throws Exception {
         Fabric fabric = rig.closing(Fabric.createOrSkip());
         fabric.server("host", 11);

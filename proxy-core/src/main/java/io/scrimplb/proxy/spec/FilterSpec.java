@@ -8,10 +8,10 @@ import java.util.function.UnaryOperator;
  * Responder}. Other implementations are not valid. A filter keeps its state over a swap if its spec stays equal.
  */
 public interface FilterSpec {
-    /** How an application depends on a filter. Matters where the filters of several sources are merged. */
+    /** How an application depends on a filter. */
     enum Protection {
         NONE,
-        /** It limits what clients may send, and should apply if any source asks for it. */
+        /** It limits what clients may send. */
         LIMIT,
         /** It decides who may use the application, which must get no request without it. */
         ACCESS

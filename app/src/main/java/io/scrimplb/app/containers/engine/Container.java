@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 /**
  * What the engine says of a container.
  *
+ * @param image the id of its image; empty if it has none
  * @param run differs for each start
  * @param variables of its environment, only those that were asked for
  * @param stopSignal as a number
@@ -29,6 +30,7 @@ import java.util.stream.Stream;
 public record Container(
         String id,
         String name,
+        String image,
         Instant created,
         State state,
         String run,
@@ -83,29 +85,57 @@ public record Container(
      */
     public static Container of(JsonNode json, Set<String> wanted) {
         JsonNode config = json.path("Config");
+        Networking networking = networking(json);
+        return new Container(
+                json.path("Id").asText(""),
+                json.path("Name").asText("").replaceFirst("^/", ""),
+                json.path("Image").asText(""),
+                instant(json.path("Created").asText("")),
+                state(json.path("State")),
+                json.path("State").path("StartedAt").asText(""),
+                labels(json),
+                variables(json, wanted),
+                signal(config.path("StopSignal").asText("")),
+                exposed(config, networking.published().keySet(), TCP_PORT),
+                exposed(config, networking.publishedUdp().keySet(), UDP_PORT),
+                networking);
+    }
+
+    /** Of a container or an image. */
+    static Map<String, String> labels(JsonNode json) {
         Map<String, String> labels = new TreeMap<>();
-        config.path("Labels")
+        json.at("/Config/Labels")
                 .properties()
                 .forEach(label -> labels.put(label.getKey(), label.getValue().asText("")));
+        return labels;
+    }
+
+    /** Of a container or an image. */
+    static Map<String, String> variables(JsonNode json, Set<String> wanted) {
         Map<String, String> variables = new TreeMap<>();
-        for (JsonNode variable : config.path("Env")) {
+        for (JsonNode variable : json.at("/Config/Env")) {
             String[] parts = variable.asText("").split("=", 2);
             if (parts.length == 2 && wanted.contains(parts[0]) && !parts[1].isBlank()) {
                 variables.put(parts[0], parts[1].strip());
             }
         }
-        Networking networking = networking(json);
+        return variables;
+    }
+
+    /** The same container with other labels and variables. */
+    public Container with(Map<String, String> otherLabels, Map<String, String> otherVariables) {
         return new Container(
-                json.path("Id").asText(""),
-                json.path("Name").asText("").replaceFirst("^/", ""),
-                instant(json.path("Created").asText("")),
-                state(json.path("State")),
-                json.path("State").path("StartedAt").asText(""),
-                labels,
-                variables,
-                signal(config.path("StopSignal").asText("")),
-                exposed(config, networking.published().keySet(), TCP_PORT),
-                exposed(config, networking.publishedUdp().keySet(), UDP_PORT),
+                id,
+                name,
+                image,
+                created,
+                state,
+                run,
+                otherLabels,
+                otherVariables,
+                stopSignal,
+                exposed,
+                exposedUdp,
                 networking);
     }
 

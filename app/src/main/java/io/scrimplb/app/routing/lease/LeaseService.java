@@ -245,7 +245,7 @@ public final class LeaseService implements Feature {
                                 known.application().name(),
                                 known.application().version())
                         && reached(known.address()).equals(reached(address))
-                        && isOwn(lease, claims)) {
+                        && known.belongsTo(claims)) {
                     ids.add(lease.id());
                 }
             }
@@ -263,15 +263,6 @@ public final class LeaseService implements Feature {
         });
     }
 
-    private boolean isOwn(Lease lease, Claims claims) {
-        LeasedApplication known = lease.application();
-        Application application = known.application();
-        return claims.unlimited()
-                || lease.id()
-                        .equals(LeasedApplication.id(
-                                application.name(), reached(known.address()), application.applicationPort(), claims));
-    }
-
     /**
      * All leases, by id.
      *
@@ -280,7 +271,7 @@ public final class LeaseService implements Feature {
     public CompletableFuture<List<LeaseView>> list(Claims claims) {
         return onWorker(() -> {
             List<Lease> own = table.leases().stream()
-                    .filter(lease -> isOwn(lease, claims))
+                    .filter(lease -> lease.application().belongsTo(claims))
                     .toList();
             return CompletableFuture.completedFuture(views.of(own, control.status(), System.nanoTime()));
         });

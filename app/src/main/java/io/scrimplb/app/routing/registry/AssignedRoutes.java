@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 final class AssignedRoutes {
 
     /** All that an assignment depends on. */
-    private record Basis(long claims, RegistryPolicy.Forwarding forwarding, boolean limitedWait) {}
+    private record Basis(long claims, RegistryPolicy.Forwarding forwarding, TokenDomains tokens, boolean limitedWait) {}
 
     private @Nullable Basis basis;
     private @Nullable RouteAssignment assignment;
@@ -25,12 +25,12 @@ final class AssignedRoutes {
     }
 
     /** @param limitedWait as in {@link RouteAssignment#of} */
-    RouteAssignment update(ApplicationTable table, RegistryPolicy policy, boolean limitedWait) {
-        Basis now = new Basis(table.claims().revision(), policy.forwarding(), limitedWait);
+    RouteAssignment update(ApplicationTable table, RegistryPolicy policy, TokenDomains tokens, boolean limitedWait) {
+        Basis now = new Basis(table.claims().revision(), policy.forwarding(), tokens, limitedWait);
         Map<Integer, List<RouteSpec>> before = assignment == null ? Map.of() : assignment.routesByPort();
         RouteAssignment next = assignment != null && now.equals(basis)
                 ? assignment
-                : RouteAssignment.of(table.claims(), policy, limitedWait, before);
+                : RouteAssignment.of(table.claims(), policy, tokens, limitedWait, before);
         Map<String, List<String>> nextConnections =
                 RouteTexts.connections(next, table.claims().ports());
         Set<String> changed = Difference.keys(connections, nextConnections);

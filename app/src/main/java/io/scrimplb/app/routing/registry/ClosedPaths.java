@@ -344,7 +344,7 @@ final class ClosedPaths {
     }
 
     private void claim(String name) {
-        OfferValidator validator = new OfferValidator(claims.policy());
+        OfferValidator validator = new OfferValidator(claims.policy(), TokenDomains.NONE);
         List<RouteClaim.Request> next = new ArrayList<>();
         for (ClosedPath entry : entries.getOrDefault(name, List.of())) {
             Claimant.Rank rank =

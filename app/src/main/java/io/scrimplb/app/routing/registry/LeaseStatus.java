@@ -28,7 +28,10 @@ public record LeaseStatus(
         Offer offer = applications.offer(known.id(), name);
         List<String> all = new ArrayList<>(problems.getOrDefault(known.id(), Set.of()));
         Set<String> hosts = Set.of();
-        if (application != null && offer != null && application.isInUse(offer)) {
+        if (application != null
+                && offer != null
+                && application.isInUse(offer)
+                && application.admission().test(offer)) {
             AdminState state = offer.endpoints().stream()
                     .map(endpoint -> decisions.state(name, offer, endpoint))
                     .findFirst()

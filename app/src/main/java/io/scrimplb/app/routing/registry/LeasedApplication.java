@@ -1,5 +1,6 @@
 package io.scrimplb.app.routing.registry;
 
+import io.scrimplb.app.certificates.JdkCrypto;
 import io.scrimplb.membership.AddressText;
 import io.scrimplb.membership.Announcement;
 import io.scrimplb.membership.Application;
@@ -7,6 +8,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.TreeSet;
@@ -22,8 +24,10 @@ import java.util.TreeSet;
 public record LeasedApplication(String id, InetAddress address, Application application, MemberFacts facts) {
     /** Is in no handle of a member. */
     private static final char MARK = '@';
-    /** Before the checksum of what a token allows. No name or address has it. */
+    /** Before the digest of what a token allows. No name or address has it. */
     private static final char TOKEN = '~';
+    /** Hexadecimal digits of that digest. With 96 bits, nobody can find domains that give the id of another tenant. */
+    private static final int OWNER_DIGITS = 24;
 
     /**
      * Names an endpoint of an application and who announced it, such as {@code blog@10.0.0.7:8081}. Announcements with tokens
@@ -34,10 +38,18 @@ public record LeasedApplication(String id, InetAddress address, Application appl
         if (claims.unlimited()) {
             return endpoint;
         }
+        byte[] digest = JdkCrypto.sha256(owner(claims).getBytes(StandardCharsets.UTF_8));
+        return endpoint + TOKEN + JdkCrypto.hex(digest).substring(0, OWNER_DIGITS);
+    }
 
-        // Of texts, whose hash is the same with every version of Java.
-        String text = String.join(" ", new TreeSet<>(claims.domains())) + claims.ports();
-        return endpoint + TOKEN + Integer.toHexString(text.hashCode());
+    /** Whether a caller may see and end it: one without limits, or one whose token names the same domains and ports. */
+    public boolean belongsTo(Claims caller) {
+        return caller.unlimited()
+                || (!facts.claims().unlimited() && owner(caller).equals(owner(facts.claims())));
+    }
+
+    private static String owner(Claims claims) {
+        return String.join(" ", new TreeSet<>(claims.domains())) + claims.ports();
     }
 
     /** Whether the source of an offer is the id of such an application. */

@@ -75,6 +75,13 @@ record Offer(
         return terms.settings().map(ApplicationSettings::filters).orElse(List.of());
     }
 
+    /** As {@link ApplicationSettings#hasFiltersOf}. False if the filters of either offer are not known. */
+    boolean hasFiltersOf(Offer other) {
+        return terms.settings().isPresent()
+                && other.terms.settings().isPresent()
+                && terms.settings().get().hasFiltersOf(other.terms.settings().get());
+    }
+
     /** Whether it needs no endpoint, because a filter answers all requests. */
     boolean onlyResponds() {
         return endpoints.isEmpty() && filters().stream().anyMatch(RespondSpec.class::isInstance);

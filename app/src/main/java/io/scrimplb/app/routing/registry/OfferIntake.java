@@ -31,16 +31,20 @@ final class OfferIntake {
     private OfferValidator validator;
 
     OfferIntake(
-            ClaimPolicy policy, EndpointAddressRules addresses, ApplicationQuota quota, ApplicationTable applications) {
-        this.validator = new OfferValidator(policy);
+            ClaimPolicy policy,
+            TokenDomains tokens,
+            EndpointAddressRules addresses,
+            ApplicationQuota quota,
+            ApplicationTable applications) {
+        this.validator = new OfferValidator(policy, tokens);
         this.addresses = addresses;
         this.quota = quota;
         this.applications = applications;
     }
 
-    /** Replaces the policy after a reload. All offers have to be replaced after it. */
-    void policy(ClaimPolicy next) {
-        validator = new OfferValidator(next);
+    /** Replaces what offers are checked against. All offers have to be replaced after it. */
+    void policy(ClaimPolicy next, TokenDomains tokens) {
+        validator = new OfferValidator(next, tokens);
     }
 
     /** Takes a view, for the announcements that follow. */
@@ -128,8 +132,12 @@ final class OfferIntake {
     }
 
     private boolean isAccepted(String source, String name) {
+        RegisteredApplication application = applications.applications().get(name);
         Offer offer = applications.offer(source, name);
-        return offer != null && offer.refusals().isEmpty();
+        return application != null
+                && offer != null
+                && offer.refusals().isEmpty()
+                && application.admission().test(offer);
     }
 
     /** The definition of a static backend whose offer is in the table. */

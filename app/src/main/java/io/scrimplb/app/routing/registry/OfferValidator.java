@@ -60,6 +60,7 @@ final class OfferValidator {
     private static final int MAX_KNOWN_BYTES = 512 * 1024;
 
     private final ClaimPolicy policy;
+    private final TokenDomains tokens;
     /** By text. Also saves the memory for equal settings. */
     private final Map<SettingsText, ReadSettings> known = new HashMap<>();
 
@@ -72,7 +73,8 @@ final class OfferValidator {
     /** @param faults why some of the settings are not used, one line each */
     private record ReadSettings(Optional<ApplicationSettings> settings, List<String> faults) {}
 
-    OfferValidator(ClaimPolicy policy) {
+    OfferValidator(ClaimPolicy policy, TokenDomains tokens) {
+        this.tokens = tokens;
         this.policy = policy;
     }
 
@@ -165,7 +167,9 @@ final class OfferValidator {
                 .filter(host -> !host.isEmpty()
                         && !(LOCAL_HOSTS.contains(host)
                                 ? local
-                                : rights.allowsDomain(host) && policy.allowsDomain(host)))
+                                : rights.allowsDomain(host)
+                                        && policy.allowsDomain(host)
+                                        && !tokens.isOutranked(rights, host)))
                 .findFirst();
     }
 
@@ -389,6 +393,7 @@ final class OfferValidator {
         List<String> malformed = new ArrayList<>();
         List<String> forbidden = new ArrayList<>();
         List<String> beyondToken = new ArrayList<>();
+        List<String> ofOthers = new ArrayList<>();
         for (String domain : request.domains().isEmpty() ? List.of("*") : request.domains()) {
             String host = domain.toLowerCase(Locale.ROOT);
             host = host.endsWith(".") ? host.substring(0, host.length() - 1) : host;
@@ -398,6 +403,8 @@ final class OfferValidator {
                 forbidden.add(called(host));
             } else if (!request.rights().allowsDomain(host)) {
                 beyondToken.add(called(host));
+            } else if (tokens.isOutranked(request.rights(), host)) {
+                ofOthers.add(host);
             } else {
                 hosts.add(host);
             }
@@ -412,6 +419,11 @@ final class OfferValidator {
         if (!beyondToken.isEmpty()) {
             refusals.add(source + " claims " + listed(beyondToken) + ", which its join token does not allow ("
                     + listed(request.rights().domains()) + "); not routed");
+        }
+        if (!ofOthers.isEmpty()) {
+            refusals.add(
+                    source + " claims " + listed(ofOthers)
+                            + ", which belongs to a more specific token; not routed: join with a token that names it, or have the other token revoked");
         }
         return hosts;
     }

@@ -81,7 +81,10 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
                 && Set.copyOf(table.routes(name))
                         .containsAll(
                                 each(routes, (host, path) -> RouteSet.text(routes.kind(), routes.port(), host, path)));
-        if (!routed || !known.isInUse(present) || present.endpoints().isEmpty()) {
+        if (!routed
+                || !known.isInUse(present)
+                || !known.admission().test(present)
+                || present.endpoints().isEmpty()) {
             return new Placement(
                     number, notes.isEmpty() ? Placement.State.FREE : Placement.State.REFUSED, List.of(), notes);
         }

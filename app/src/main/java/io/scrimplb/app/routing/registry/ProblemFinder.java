@@ -1,6 +1,5 @@
 package io.scrimplb.app.routing.registry;
 
-import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.app.process.Problems;
 import io.scrimplb.app.process.Subject;
@@ -232,19 +231,29 @@ final class ProblemFinder {
                 .flatMap(all -> all.byEndpoint().stream())
                 .toList()) {
             List<String> differences = offer.terms().differences(inForce);
-            if (!differences.isEmpty() && offer.answers()) {
+            if (!FilterHolders.admits(decisive.get(), offer)) {
+                findings.add(new Finding(
+                        Subject.application(application.name()),
+                        called(offer) + " is left out, because its filters differ from those of "
+                                + called(decisive.get())
+                                + ", which are in force: give both the same filters, or give one of them another application name",
+                        offer.source()));
+            } else if (!differences.isEmpty() && offer.answers()) {
                 findings.add(new Finding(
                         Subject.application(application.name()),
                         offer.source() + " asks for another " + String.join(", ", differences) + " than "
                                 + decisive.get().source() + ", whose settings are used for the whole application"
-                                + (differences.stream().anyMatch(ApplicationSettings::protects)
-                                        ? ", with the protection that other backends add"
-                                        : "")
                                 + ": give it the same settings everywhere",
                         offer.source(),
                         Problem::warning));
             }
         }
         return findings;
+    }
+
+    /** With the name of its container or address, because one backend may offer several. */
+    private static String called(Offer offer) {
+        String endpoint = offer.terms().endpointName();
+        return offer.source() + (endpoint.isEmpty() ? "" : " (" + endpoint + ")");
     }
 }

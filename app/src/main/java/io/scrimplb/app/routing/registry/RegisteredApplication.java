@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * All offers with the same {@linkplain ApplicationNames name}. The application has the endpoints of all of them, and the routes of those whose versions serve. If offers differ
  * in protocol, the one in use stays while anybody offers it, and the others wait. {@link TokenSharing} decides which tenants
- * take part.
+ * take part, and {@link FilterHolders} whose filters apply.
  *
  * <p>When the last member stops offering the application, its claims are remembered for a while.
  */
@@ -51,6 +51,7 @@ final class RegisteredApplication {
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
+    private FilterHolders holders = FilterHolders.NONE;
     private @Nullable List<FilterSpec> lastFilters;
     private long lastSettingsBytes;
     /** When the remembered requests lost their last endpoint; null without such requests. */
@@ -83,6 +84,7 @@ final class RegisteredApplication {
         copy.excluded = excluded;
         copy.protocol = protocol;
         copy.plan = plan;
+        copy.holders = holders;
         copy.lastFilters = lastFilters;
         copy.lastSettingsBytes = lastSettingsBytes;
         copy.rememberedSince = rememberedSince;
@@ -332,8 +334,26 @@ final class RegisteredApplication {
         return offers.values().stream().filter(this::isInUse).toList();
     }
 
-    /** Offers whose endpoints get requests: those in use, then retained ones. One for each entry. */
+    /** Offers whose endpoints get requests: the {@link #availableOffers} that have the filters in force. */
     List<Offer> servingOffers() {
+        List<Offer> serving = availableOffers();
+        if (serving.size() > 1) {
+            serving.removeIf(admission().negate());
+        }
+        return serving;
+    }
+
+    /** Tells whether an offer has the filters in force, on at least one of its entries. */
+    Predicate<Offer> admission() {
+        return admission(decisiveOffer());
+    }
+
+    private static Predicate<Offer> admission(Optional<Offer> decisive) {
+        return offer -> decisive.isEmpty() || FilterHolders.admits(decisive.get(), offer);
+    }
+
+    /** The offers in use, then the retained ones, whatever their filters are. One for each entry. */
+    private List<Offer> availableOffers() {
         List<Offer> serving = new ArrayList<>();
         offersInUse().forEach(offer -> serving.addAll(offer.byEndpoint()));
         retained.inUse().stream()
@@ -342,8 +362,22 @@ final class RegisteredApplication {
         return serving;
     }
 
-    /** The offer whose settings hold for all: of the most trusted ones the first with the current version, else the first. */
+    /** The offer whose settings hold for all: of the candidates with the filters in force, the first with the current version, else the first. */
     Optional<Offer> decisiveOffer() {
+        return decisiveAmong(candidates());
+    }
+
+    /** Removes the candidates with other filters from the list. */
+    private Optional<Offer> decisiveAmong(List<Offer> candidates) {
+        if (candidates.size() > 1) {
+            holders.choose(candidates).ifPresent(chosen -> candidates.removeIf(offer -> !offer.hasFiltersOf(chosen)));
+        }
+        return first(candidates, offer -> offer.terms().version().equals(plan.current()))
+                .or(() -> first(candidates, offer -> true));
+    }
+
+    /** The offers that may decide the settings. */
+    private List<Offer> candidates() {
         List<Offer> trusted = mostTrusted();
         if (trusted.stream().anyMatch(Offer::answers)) {
             // Such as that of a stopped container.
@@ -353,15 +387,30 @@ final class RegisteredApplication {
             // Children announce no filters, which may protect the other endpoints.
             trusted.removeIf(Offer::isChild);
         }
-        return first(trusted, offer -> offer.terms().version().equals(plan.current()))
-                .or(() -> first(trusted, offer -> true));
+        if (plan.versions().size() > 1 && !trusted.stream().allMatch(this::isHeldBack)) {
+            trusted.removeIf(this::isHeldBack);
+        }
+        return trusted;
     }
 
-    /** The filters of its serving offers; empty without one. */
-    Optional<ApplicationFilters> filters() {
-        return decisiveOffer()
-                .flatMap(offer -> offer.terms().settings())
-                .map(settings -> new ApplicationFilters(settings.filters(), servingOffers(), plan.split()));
+    private boolean isHeldBack(Offer offer) {
+        return offer.byEndpoint().stream()
+                .allMatch(entry -> plan.holdsBack(entry.terms().version()));
+    }
+
+    /** Whether a source is away or has no running endpoint, but has not given up the application. */
+    private boolean mayReturn(String source) {
+        Offer offer = offers.get(source);
+        return offer != null
+                ? !offer.answers()
+                : retained.contains(source)
+                        && retained.inUse().stream()
+                                .noneMatch(away -> away.source().equals(source));
+    }
+
+    /** The filters in force; empty without an offer. */
+    Optional<List<FilterSpec>> filters() {
+        return decisiveOffer().map(Offer::filters);
     }
 
     /** The filters with which it was served last. They still apply while it has no endpoint. */
@@ -369,9 +418,9 @@ final class RegisteredApplication {
         return Optional.ofNullable(lastFilters);
     }
 
-    /** Of the serving offers with settings: the operator's, else those of members with the cluster secret, else all. */
+    /** Of the available offers with settings: the operator's, else those of members with the cluster secret, else all. */
     List<Offer> mostTrusted() {
-        List<Offer> serving = servingOffers();
+        List<Offer> serving = availableOffers();
         serving.removeIf(offer -> offer.terms().settings().isEmpty());
         if (serving.stream().anyMatch(Offer::isStatic)) {
             serving.removeIf(offer -> !offer.isStatic());
@@ -414,7 +463,8 @@ final class RegisteredApplication {
                 .max(Comparator.comparing(offer -> offer.terms().version()))
                 .map(RegisteredApplication::rollout)
                 .orElse(RolloutSettings.DEFAULT);
-        return servingOffers().stream()
+        // A version with other filters has to be known, so that it can be promoted.
+        return availableOffers().stream()
                 .filter(offer -> !offer.endpoints().isEmpty())
                 .map(offer -> offer.offeredVersion(deciding.contains(offer.source()) ? rollout(offer) : forOthers))
                 .toList();
@@ -448,13 +498,13 @@ final class RegisteredApplication {
         if (inUse.isEmpty()) {
             next.addAll(remembered(Claimant.Rank::limited));
         }
-        retained.settle(
-                inUse,
-                offer -> offer.byEndpoint().stream()
-                        .allMatch(one -> plan.holdsBack(one.terms().version())),
-                now);
-        List<Offer> present = serving(inUse);
-        List<Offer> away = serving(retained.inUse());
+        retained.settle(inUse, offer -> isHeldBack(offer) || holders.isStranger(offer), now);
+        List<Offer> candidates = candidates();
+        holders = holders.next(candidates, this::mayReturn);
+        Optional<Offer> decisive = decisiveAmong(candidates);
+        Predicate<Offer> admitted = admission(decisive);
+        List<Offer> present = serving(inUse.stream().filter(admitted).toList());
+        List<Offer> away = serving(retained.inUse().stream().filter(admitted).toList());
         if (present.isEmpty() && away.isEmpty() && !inUse.isEmpty()) {
             // All versions wait. Clients get 503 on the routes that it had.
             remembered(rank -> true).stream()
@@ -474,9 +524,9 @@ final class RegisteredApplication {
             next.add(offer.request());
         }
         claim(next, now);
-        filters().ifPresent(inForce -> {
-            lastFilters = inForce.list();
-            lastSettingsBytes = servingOffers().stream()
+        decisive.ifPresent(inForce -> {
+            lastFilters = inForce.filters();
+            lastSettingsBytes = availableOffers().stream()
                     .map(offer -> offer.terms().written())
                     .distinct()
                     .mapToLong(ApplicationCost::settings)

@@ -70,6 +70,7 @@ public final class Registry {
 
     private RegistryPolicy policy;
     private TlsMaterial material;
+    private TokenDomains tokens = TokenDomains.NONE;
 
     /** Whether {@link #table} has to be updated. */
     private boolean stale = true;
@@ -108,7 +109,7 @@ public final class Registry {
         this.members = new MemberTable(policy.retention(), quota);
         this.applications =
                 new ApplicationTable(policy.claims(), policy.retention().rememberFor(), quota, reachability);
-        this.intake = new OfferIntake(policy.claims(), addresses, quota, applications);
+        this.intake = new OfferIntake(policy.claims(), tokens, addresses, quota, applications);
         this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses, true);
         this.statics = new StaticOffers(intake, applications);
     }
@@ -117,7 +118,7 @@ public final class Registry {
         this.policy = original.policy;
         this.clock = original.clock;
         this.material = original.material;
-
+        this.tokens = original.tokens;
         this.admitted = original.admitted;
         this.leased.putAll(original.leased);
         this.quota = new ApplicationQuota(original.quota);
@@ -125,7 +126,7 @@ public final class Registry {
         this.addresses = new EndpointAddressRules(original.addresses);
         this.members = new MemberTable(original.members, quota);
         this.applications = new ApplicationTable(original.applications, quota, reachability);
-        this.intake = new OfferIntake(policy.claims(), addresses, quota, applications);
+        this.intake = new OfferIntake(policy.claims(), tokens, addresses, quota, applications);
         this.table = new RoutingTable(members, leased.values(), applications, reachability, addresses, false);
         table.reuse(original.table);
         this.statics = new StaticOffers(original.statics, intake, applications);
@@ -420,6 +421,19 @@ public final class Registry {
         return endpoints;
     }
 
+    /** Replaces the domains that the valid tokens of tenants name. A tenant gets no host that one of them covers more specifically. */
+    public boolean tokenDomains(Set<String> domains) {
+        if (domains.equals(tokens.domains())) {
+            return false;
+        }
+        tokens = new TokenDomains(domains);
+        intake.policy(policy.claims(), tokens);
+        // The application of a tenant is named after the hosts that it may have.
+        applications.rename(this::updateAllOffers, clock.instant());
+        stale = true;
+        return true;
+    }
+
     /** Replaces the applications of the load balancer's own configuration file. Those that are missing were removed on purpose. */
     public boolean staticApplications(List<StaticApplication> fromFile) {
         return staticApplications(fromFile, true);
@@ -456,7 +470,7 @@ public final class Registry {
         if (sameOffers) {
             return true;
         }
-        intake.policy(next.claims());
+        intake.policy(next.claims(), tokens);
         if (concerned.isPresent() && members.away().isEmpty()) {
             applications.claims().otherSettings(next.claims());
             updateOffersOf(concerned.get());
@@ -709,7 +723,7 @@ public final class Registry {
 
     private void refresh() {
         if (stale) {
-            table.update(policy, material, limitedMembersWait(), clock.instant());
+            table.update(policy, tokens, material, limitedMembersWait(), clock.instant());
             // Last, so that an exception does not lose the change.
             stale = false;
         }

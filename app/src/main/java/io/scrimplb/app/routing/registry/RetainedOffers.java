@@ -60,6 +60,10 @@ final class RetainedOffers {
         return offers.isEmpty();
     }
 
+    boolean contains(String source) {
+        return offers.containsKey(source);
+    }
+
     /** @return whether there was an offer of that source */
     boolean remove(String source) {
         return !offers.isEmpty() && offers.remove(source) != null;
@@ -82,7 +86,7 @@ final class RetainedOffers {
      * Decides whether the offers are needed.
      *
      * @param present offers in use of present members
-     * @param heldBack whether the version of an offer must not get all requests
+     * @param heldBack whether an offer must not get all requests, because of its version or its filters
      */
     void settle(Collection<Offer> present, Predicate<Offer> heldBack, Instant now) {
         if (offers.isEmpty()) {

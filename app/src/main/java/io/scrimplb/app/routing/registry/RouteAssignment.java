@@ -21,6 +21,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Decides which application gets which host and path. Of several claims for the same route, the one with the highest
@@ -45,6 +46,7 @@ final class RouteAssignment {
     private final ClaimTable claims;
     private final boolean limitedWait;
     private final LoginPlaces logins;
+    private final TokenDomains tokens;
     private final ReservedPorts reservedPorts;
     private final Optional<String> console;
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
@@ -82,10 +84,11 @@ final class RouteAssignment {
     /** The claims on wildcards. Each host asks for all wildcards above it, and few of them exist. */
     private final Map<String, List<RouteClaim>> wildcards = new HashMap<>();
 
-    private RouteAssignment(ClaimTable claims, RegistryPolicy policy, boolean limitedWait) {
+    private RouteAssignment(ClaimTable claims, RegistryPolicy policy, TokenDomains tokens, boolean limitedWait) {
         this.logins = new LoginPlaces(policy.forwarding().logins());
         this.console = policy.claims().consoleDomain();
         this.claims = claims;
+        this.tokens = tokens;
         this.reservedPorts = new ReservedPorts(claims, policy);
         this.limitedWait = limitedWait;
         claims.hosts().subMap("*", "+").forEach((wildcard, onWildcard) -> {
@@ -102,8 +105,12 @@ final class RouteAssignment {
      * @param before the last {@link #routesByPort}. Routes that stay are the same objects, which are quick to compare
      */
     static RouteAssignment of(
-            ClaimTable claims, RegistryPolicy policy, boolean limitedWait, Map<Integer, List<RouteSpec>> before) {
-        RouteAssignment assignment = new RouteAssignment(claims, policy, limitedWait);
+            ClaimTable claims,
+            RegistryPolicy policy,
+            TokenDomains tokens,
+            boolean limitedWait,
+            Map<Integer, List<RouteSpec>> before) {
+        RouteAssignment assignment = new RouteAssignment(claims, policy, tokens, limitedWait);
         claims.ports()
                 .keySet()
                 .forEach(port -> assignment.earlier.put(
@@ -111,8 +118,10 @@ final class RouteAssignment {
                         new EarlierRoutes(port.number(), before.getOrDefault(port.number(), List.of()))));
         assignment.settlePorts();
         claims.hosts().forEach(assignment::assign);
-        assignment.logins.hosts().stream()
-                .filter(host -> !claims.hosts().containsKey(host))
+        Stream.concat(assignment.logins.hosts().stream(), tokens.domains().stream())
+                .filter(host -> !claims.hosts().containsKey(host) && !assignment.console.equals(Optional.of(host)))
+                .distinct()
+                .sorted()
                 .forEach(host -> assignment.blockWildcards(host, List.of()));
         assignment.console.ifPresent(host -> assignment.routeConsole(host, policy.claims()));
         assignment.passthroughs.sort(Comparator.comparingInt((PassthroughSpec one) -> Integer.parseInt(one.listener()))
@@ -290,7 +299,8 @@ final class RouteAssignment {
         }
         List<String> hosts = covering(host);
         for (String above : hosts.subList(1, hosts.size())) {
-            boolean matters = limitedWildcards.contains(above) || logins.hosts().contains(host);
+            boolean owned = tokens.domains().contains(host);
+            boolean matters = limitedWildcards.contains(above) || logins.hosts().contains(host) || owned;
             for (RouteClaim other : matters ? claims.at(above) : List.<RouteClaim>of()) {
                 if (logins.hosts().contains(host)
                         && logins.refusal(host, other).isEmpty()
@@ -299,6 +309,12 @@ final class RouteAssignment {
                 } else if (!settled.contains(other.port()) && isKeptFrom(host, held, above, other)) {
                     settled.add(other.port());
                     add(other.port(), new RouteSpec(Integer.toString(other.port()), host, ROOT, RouteSpec.NOBODY));
+                } else if (owned
+                        && other.paths().contains("/")
+                        && claims.port(other).forwards(other.kind(), above)
+                        && refusal(above, other).isEmpty()) {
+                    // This wildcard may have the host, and no request gets past it to a wider one.
+                    settled.add(other.port());
                 }
             }
         }
@@ -308,7 +324,9 @@ final class RouteAssignment {
         return wildcard.claimant().rank().limited()
                 && claims.port(wildcard).forwards(wildcard.kind(), above)
                 && (held.stream().anyMatch(claim -> yields(wildcard, host, claim, host))
-                        || (logins.refusal(host, wildcard).isPresent()
+                        || ((logins.refusal(host, wildcard).isPresent()
+                                        || tokens.isOutranked(
+                                                wildcard.claimant().rights(), host))
                                 && refusal(above, wildcard).isEmpty()));
     }
 

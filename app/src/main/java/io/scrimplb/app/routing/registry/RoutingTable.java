@@ -167,7 +167,7 @@ final class RoutingTable {
     }
 
     /** @param limitedWait whether members with join tokens get nothing yet */
-    void update(RegistryPolicy policy, TlsMaterial material, boolean limitedWait, Instant now) {
+    void update(RegistryPolicy policy, TokenDomains tokens, TlsMaterial material, boolean limitedWait, Instant now) {
         List<ProblemFinder.Finding> findings = new ArrayList<>();
         served = null;
         applications
@@ -181,7 +181,7 @@ final class RoutingTable {
         followAwayBackends(findings, now);
         // Once more, because other endpoints may count as reachable now.
         applications.leftovers().forEach(RegisteredApplication::forgetDerived);
-        RouteAssignment assignment = routes.update(applications, policy, limitedWait);
+        RouteAssignment assignment = routes.update(applications, policy, tokens, limitedWait);
         Map<ListenPort, PortUsage> ports = applications.claims().ports();
         decisions = OperatorDecisions.of(policy.shared(), members, now);
         ProxySpec next = new SpecDerivation(policy, decisions, addresses)

@@ -293,7 +293,7 @@ final class SpecDerivation {
         ApplicationSettings settings = decisive.flatMap(offer -> offer.terms().settings())
                 .or(() -> policy.claims().defaults().of(application.name(), null, refusal -> {}))
                 .orElse(policy.claims().defaults().settings());
-        ApplicationFilters protection = application
+        List<FilterSpec> inForce = application
                 .filters()
                 .orElseGet(() -> ApplicationFilters.remembered(
                         application.lastFilters().orElse(settings.filters()), settings.filters()));
@@ -304,18 +304,6 @@ final class SpecDerivation {
         HealthSpec health = health(checked(application, settings.health()), protocol);
         double scale = weightScale(application.name(), serving);
         for (Offer offer : serving) {
-            if (!protection.protects(offer) || protection.rewritesUnasked(offer)) {
-                findings.add(new ProblemFinder.Finding(
-                        Subject.application(application.name()),
-                        offer.source()
-                                + (protection.protects(offer)
-                                        ? " lacks a rewrite of the serving backends"
-                                        : " has filters that the serving backends lack")
-                                + "; its endpoint is left out while they"
-                                + " serve: give all of them the same filters",
-                        offer.source()));
-                continue;
-            }
             Branch branch = offer.terms().branch();
             // A new release may add a check or move its path. A less trusted member cannot replace the common check.
             Optional<HealthCheckSpec> ownCheck = offer.terms()
@@ -362,7 +350,7 @@ final class SpecDerivation {
         ConnectionTerms terms = decisive.map(offer -> terms(application, offer, hosts, findings))
                 .orElse(ConnectionTerms.DEFAULT);
         Optional<String> domain = decisive.flatMap(Offer::firstDomain);
-        List<FilterSpec> filters = new ArrayList<>(protection.list());
+        List<FilterSpec> filters = new ArrayList<>(inForce);
         filters.removeIf(PlainHttp.WANTED::equals);
         if (http) {
             maintenance.ifPresent(spec -> filters.add(0, spec));

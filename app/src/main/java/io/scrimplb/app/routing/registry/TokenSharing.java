@@ -26,7 +26,15 @@ final class TokenSharing {
         }
 
         boolean mayServe(Party other) {
-            return rights.equals(other.rights) || other.routes.isAllowedBy(rights);
+            return rights.equals(other.rights) || (other.routes.isAllowedBy(rights) && !yieldsTo(other));
+        }
+
+        /** Whether the other tenant offers a host that its token allows more specifically. */
+        private boolean yieldsTo(Party other) {
+            return !rights.unlimited()
+                    && !other.rights.unlimited()
+                    && other.routes.hosts().stream()
+                            .anyMatch(host -> rights.specificity(host) < other.rights.specificity(host));
         }
 
         long specificity(Set<String> hosts) {

@@ -82,6 +82,7 @@ import io.scrimplb.app.store.ConfigStore;
 import io.scrimplb.app.store.credentials.AccessControl;
 import io.scrimplb.app.store.credentials.CredentialProblems;
 import io.scrimplb.app.store.credentials.CredentialStore;
+import io.scrimplb.app.store.credentials.TenantDomains;
 import io.scrimplb.app.store.embedded.EmbeddedStore;
 import io.scrimplb.app.store.postgresql.PostgresStore;
 import io.scrimplb.membership.Membership;
@@ -256,6 +257,9 @@ public final class LoadBalancer implements RunningRole {
                 Worker.named("leases"),
                 heapBytes);
         var revocations = new Revocations(access::admits, control, leases, proxy);
+        var tenantDomains = new TenantDomains(credentials, access.directory(), domains -> {
+            var unused = control.change(changing -> changing.tokenDomains(domains));
+        });
         credentials.onRevocation(revocations::enforce);
         identity.onRotation(revocations::enforce);
         var rollouts = new RolloutService(
@@ -334,6 +338,8 @@ public final class LoadBalancer implements RunningRole {
         all.add(Feature.onOpen(to -> {
             to.addResources(CredentialResources.of(access));
             revocations.begin(registry);
+            // Before anything of an earlier run is restored.
+            registry.tokenDomains(tenantDomains.follow());
         }));
         all.addAll(List.of(api(store, rollouts, leases, acme::service, uncovered), admin));
         List<Feature> starting = List.of(

@@ -95,6 +95,15 @@ public final class CredentialDirectory {
                 .toList();
     }
 
+    /** The credentials with which a tenant can offer applications now: tokens, unused invitations, and machines that may return. */
+    List<IssuedCredential> ofTenants() {
+        Instant now = store.now();
+        return valid().filter(one -> !one.claims().isOperator() && !one.isExpired(now))
+                .filter(one -> one.kind() != Kind.INVITATION
+                        || table.machinesOf(one.id()).isEmpty())
+                .toList();
+    }
+
     /** The members of the cluster, and the machines that may return. */
     public List<MemberListing> members() {
         Membership joined = cluster.get();

@@ -55,6 +55,7 @@ public final class CredentialStore implements Feature {
     private final Worker worker;
     private final InstantSource clock;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
+    private final List<Runnable> changeListeners = new CopyOnWriteArrayList<>();
 
     private volatile Predicate<Member> trusted = from -> true;
 
@@ -160,6 +161,7 @@ public final class CredentialStore implements Feature {
         boolean failed = written.getNow(Optional.empty()).isPresent();
         if (table.merge(change, clock.instant()) || failed) {
             written = file.save(() -> Change.CODEC.encoder().apply(new Change(table.all(), table.revoked())));
+            changeListeners.forEach(Runnable::run);
         }
         if (table.revoked().size() != revokedBefore) {
             listeners.forEach(Runnable::run);
@@ -188,6 +190,11 @@ public final class CredentialStore implements Feature {
     /** @param listener runs after each new revocation; must not block */
     public void onRevocation(Runnable listener) {
         listeners.add(listener);
+    }
+
+    /** @param listener runs on the {@link #worker} after each change of the table */
+    void onChange(Runnable listener) {
+        changeListeners.add(listener);
     }
 
     CredentialTable table() {

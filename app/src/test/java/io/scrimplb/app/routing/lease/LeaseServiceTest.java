@@ -348,4 +348,24 @@ class LeaseServiceTest {
                 .containsExactly(operators.id());
         assertThat(control.status().registry().leases()).hasSize(1);
     }
+
+    @Test
+    void domainsWithTheSameHashCodeAreDifferentOwners() throws Exception {
+        Claims owner = new Claims(List.of("an.example.com"), List.of(PortRange.ALL));
+        Claims other = new Claims(List.of("c0.example.com"), List.of(PortRange.ALL));
+        int port = RefusingAddress.portForLater();
+        LeaseView lease = announce(request(port, owner, "an.example.com"));
+
+        assertThat(leases.list(other).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .isEmpty();
+        announce(request(port, other, "c0.example.com"));
+        assertThat(leases.end("blog", HERE, other)
+                        .get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+                        .result())
+                .hasSize(1)
+                .doesNotContain(lease.id());
+        assertThat(leases.list(owner).get(PATIENCE_MILLIS, TimeUnit.MILLISECONDS))
+                .flatMap(view -> view.application().domains())
+                .containsExactly("an.example.com");
+    }
 }

@@ -152,6 +152,6 @@ class RegistryRulesTest {
         cluster.limited("shared", TOKEN, blog(3000, ""));
 
         assertThat(cluster.membersAt("blog.test")).containsExactly("home");
-        assertThat(cluster.problems()).anyMatch(line -> line.contains("lacks a rewrite"));
+        assertThat(cluster.problems()).anyMatch(line -> line.contains("its filters differ"));
     }
 }

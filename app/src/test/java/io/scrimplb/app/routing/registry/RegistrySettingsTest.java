@@ -12,11 +12,8 @@ import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.Role;
-import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.proxy.spec.HeaderEditSpec;
-import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.HealthCheckSpec;
 import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.QueueSpec;
@@ -142,19 +139,6 @@ final class RegistrySettingsTest {
     }
 
     @Test
-    void aBackendWithoutProtectionDoesNotOpenAnother() {
-        cluster.backend("first", shop(ApplicationProtocol.HTTP, "{}"));
-        cluster.backend("second", shop(ApplicationProtocol.HTTP, PROTECTED));
-
-        assertThat(cluster.endpoints("shop")).hasSize(2);
-        assertThat(upstream().filters())
-                .containsExactly(
-                        new HeadersSpec(new HeaderEditSpec(Map.of(), Map.of(), List.of("x-user")), HeaderEditSpec.NONE),
-                        ALLOW,
-                        new BodyLimitFilter(9));
-    }
-
-    @Test
     void aMemberWithATokenIsNeitherOpenedNorLocksOutTheClientsOfOthers() {
         cluster.decide("applications", "shop", "{'owner':'shop.test'}");
         cluster.backend("first", shop(ApplicationProtocol.HTTP, "{}"));
@@ -165,7 +149,7 @@ final class RegistrySettingsTest {
 
         assertThat(upstream().filters()).isEmpty();
         assertThat(cluster.endpoints("shop")).containsExactly("first");
-        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("has filters that"));
+        assertThat(cluster.problems()).anyMatch(problem -> problem.contains("its filters differ"));
     }
 
     /** Requests wait for the next endpoint after they have passed the filters. */

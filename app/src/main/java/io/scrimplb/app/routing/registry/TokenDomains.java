@@ -1,0 +1,28 @@
+package io.scrimplb.app.routing.registry;
+
+import io.scrimplb.membership.Claims;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * The domains that the valid tokens of tenants name. The most specific token owns a host even while its holder offers nothing, so a wider
+ * token gains nothing when that holder restarts.
+ *
+ * @param domains as in {@link Claims#domains}
+ */
+record TokenDomains(Set<String> domains) {
+    static final TokenDomains NONE = new TokenDomains(Set.of());
+
+    TokenDomains {
+        domains = Set.copyOf(domains);
+    }
+
+    /** Whether another token allows a host more specifically than these rights do. The operator is never outranked. */
+    boolean isOutranked(Claims rights, String host) {
+        return !rights.unlimited()
+                && RouteAssignment.covering(host).stream()
+                        .filter(domains::contains)
+                        .anyMatch(domain ->
+                                new Claims(List.of(domain), List.of()).specificity(host) > rights.specificity(host));
+    }
+}
