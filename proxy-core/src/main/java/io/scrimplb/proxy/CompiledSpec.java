@@ -9,8 +9,10 @@ import io.scrimplb.proxy.filter.RateLimit;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.health.Hold;
+import io.scrimplb.proxy.http.IdentityHeaders;
 import io.scrimplb.proxy.routing.CompiledListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.HttpListenerSpec;
 import io.scrimplb.proxy.spec.LimitSpec;
@@ -180,11 +182,11 @@ final class CompiledSpec {
      * Creates the snapshot for the event loops.
      *
      * @param handles open listeners with their specs
-     * @param trusted the spec's trusted networks
+     * @param trust the proxies that the spec trusts
      * @param leaving listeners that are being closed, each with the snapshot for its last connections
      */
     Snapshot snapshot(
-            Map<ListenerHandle, ListenerSpec> handles, TrustedNetworks trusted, Map<ListenerHandle, Snapshot> leaving) {
+            Map<ListenerHandle, ListenerSpec> handles, ProxyTrust trust, Map<ListenerHandle, Snapshot> leaving) {
         Map<ListenerHandle, CompiledListener> http = new HashMap<>();
         Map<ListenerHandle, Upstream> sessions = new HashMap<>();
         handles.forEach((handle, listener) -> {
@@ -212,13 +214,20 @@ final class CompiledSpec {
             keep(handle, before.http(handle), http);
             keep(handle, before.session(handle), sessions);
         });
-        return new Snapshot(revision, http, sessions, upstreams.byName(), tls.table(), limits, timeouts, trusted);
+        return new Snapshot(revision, http, sessions, upstreams.byName(), tls.table(), limits, timeouts, trust);
     }
 
-    /** Returns the valid networks. An invalid one is reported and ignored. */
-    static TrustedNetworks trusted(ProxySpec spec, List<SpecProblem> problems) {
+    /** Compiles whom a spec trusts. An invalid network is reported and ignored. */
+    static ProxyTrust trust(ProxySpec spec, List<SpecProblem> problems) {
+        return new ProxyTrust(
+                validNetworks(spec.trustedProxies(), problems),
+                validNetworks(spec.identity().proxies(), problems),
+                new IdentityHeaders(spec.identity().headers()));
+    }
+
+    private static TrustedNetworks validNetworks(List<String> networks, List<SpecProblem> problems) {
         List<String> good = new ArrayList<>();
-        for (String network : spec.trustedProxies()) {
+        for (String network : networks) {
             try {
                 TrustedNetworks.parse(List.of(network));
                 good.add(network);

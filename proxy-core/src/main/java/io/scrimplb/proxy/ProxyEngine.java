@@ -1,6 +1,7 @@
 package io.scrimplb.proxy;
 
 import io.scrimplb.proxy.check.HealthChecks;
+import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.explain.Explainer;
 import io.scrimplb.proxy.explain.Explanation;
 import io.scrimplb.proxy.explain.HypotheticalRequest;
@@ -10,6 +11,7 @@ import io.scrimplb.proxy.listener.ClientLimit;
 import io.scrimplb.proxy.listener.Listeners;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
@@ -89,7 +91,7 @@ public final class ProxyEngine implements ProxyServer {
         loops.dialer().use(tunnels);
         tls = new TlsContextFactory(options.tlsLibraries());
         compiled = CompiledSpec.empty(options.eventLoops(), tls, options.tokens(), options.filters());
-        current = new AtomicReference<>(compiled.snapshot(Map.of(), TrustedNetworks.NONE, Map.of()));
+        current = new AtomicReference<>(compiled.snapshot(Map.of(), ProxyTrust.NONE, Map.of()));
         context = new ProxyContext(current::get, options.accessLog(), options.eventLoops(), options.drainPatience());
         listeners = new Listeners(loops, context, clients);
         bannedConnections = new BannedConnections(loops.loops(), context);
@@ -139,7 +141,7 @@ public final class ProxyEngine implements ProxyServer {
         }
         CompiledSpec next = compiled.next(wanted);
         List<SpecProblem> problems = new ArrayList<>(next.problems());
-        TrustedNetworks trusted = CompiledSpec.trusted(wanted, problems);
+        ProxyTrust trust = CompiledSpec.trust(wanted, problems);
 
         // A listener with another address or type counts as a new listener and gets its own handle. If both can be
         // open at the same time, the old one serves until the new one is open, and stays if that fails.
@@ -166,7 +168,7 @@ public final class ProxyEngine implements ProxyServer {
         }
 
         List<ServerCertificate> removed = compiled.tls().removed(next.tls());
-        Snapshot snapshot = next.snapshot(handles, trusted, leaving(handles.keySet()));
+        Snapshot snapshot = next.snapshot(handles, trust, leaving(handles.keySet()));
         // In this order, no report is lost that arrives now, and no request goes to an endpoint that drains.
         compiled = next;
         members.applyTo(next);
@@ -302,6 +304,18 @@ public final class ProxyEngine implements ProxyServer {
             }
         });
         return refused;
+    }
+
+    /** The endpoints whose connections are not reused, because they have sent more than a response. */
+    public List<Endpoint> sendingSurplus() {
+        long now = System.nanoTime();
+        List<Endpoint> found = new ArrayList<>();
+        compiled.forEachEndpoint(endpoint -> {
+            if (endpoint.state().sendsSurplus(now)) {
+                found.add(endpoint);
+            }
+        });
+        return found;
     }
 
     /** The tunnels through which backends are reached. */

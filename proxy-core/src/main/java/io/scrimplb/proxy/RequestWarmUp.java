@@ -8,6 +8,7 @@ import io.scrimplb.proxy.listener.ClientLimit;
 import io.scrimplb.proxy.listener.Listeners;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointSpec;
@@ -25,7 +26,6 @@ import io.scrimplb.proxy.transport.ListeningSockets;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.SocketApi;
 import io.scrimplb.proxy.transport.Sweepable;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -122,7 +122,7 @@ final class RequestWarmUp {
                         List.of(new RouteSpec(HOST, HOST, "/", HOST)),
                         List.of(new UpstreamSpec(
                                 HOST, BalancePolicy.ROUND_ROBIN, List.of(new EndpointSpec(application))))))
-                .snapshot(Map.of(handle, listener), TrustedNetworks.NONE, Map.of());
+                .snapshot(Map.of(handle, listener), ProxyTrust.NONE, Map.of());
         Listeners listeners = new Listeners(
                 loops, new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO), new ClientLimit());
         return ListeningSockets.bind(loops, anyPort, listeners.connections(listener, handle))

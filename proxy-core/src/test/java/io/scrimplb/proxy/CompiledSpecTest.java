@@ -7,6 +7,7 @@ import io.scrimplb.proxy.endpoint.Endpoint;
 import io.scrimplb.proxy.endpoint.EndpointKey;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
@@ -31,7 +32,6 @@ import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.tls.EndpointTlsContexts;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.proxy.upstream.Upstream;
 import io.scrimplb.testing.TestSize;
 import java.net.InetSocketAddress;
@@ -64,7 +64,7 @@ final class CompiledSpecTest {
                     listener.name(), name -> new ListenerHandle(name, new ListenerCounters(name, 1)));
             specs.put(handle, listener);
         }
-        return compiled.snapshot(specs, TrustedNetworks.NONE, Map.of());
+        return compiled.snapshot(specs, ProxyTrust.NONE, Map.of());
     }
 
     /** Describes a compiled spec as text, so that equal ones can be compared. */
@@ -368,7 +368,7 @@ final class CompiledSpecTest {
         ListenerSpec spec =
                 new HttpListenerSpec("other", compiled.listeners().get(0).address());
 
-        RouteTable table = compiled.snapshot(Map.of(unknown, spec), TrustedNetworks.NONE, Map.of())
+        RouteTable table = compiled.snapshot(Map.of(unknown, spec), ProxyTrust.NONE, Map.of())
                 .routes(unknown);
 
         assertThat(table).isNotNull();

@@ -4,13 +4,13 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.spec.ListenerSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
 import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.tls.TlsContextFactory;
 import io.scrimplb.proxy.tls.TlsLibrary;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import io.scrimplb.testing.LiveHeap;
 import io.scrimplb.testing.Part;
 import io.scrimplb.testing.TestSize;
@@ -150,7 +150,7 @@ final class RoutingScaleTest {
     static RouteTable table(CompiledSpec compiled) {
         ListenerSpec listener = compiled.listeners().get(0);
         ListenerHandle handle = new ListenerHandle(listener.name(), new ListenerCounters(listener.name(), LOOPS));
-        RouteTable table = compiled.snapshot(Map.of(handle, listener), TrustedNetworks.NONE, Map.of())
+        RouteTable table = compiled.snapshot(Map.of(handle, listener), ProxyTrust.NONE, Map.of())
                 .routes(handle);
         assertThat(table).isNotNull();
         return table;

@@ -61,7 +61,8 @@ public final class ConsoleDomain implements AutoCloseable {
                 spec.tls(),
                 spec.limits(),
                 spec.timeouts(),
-                spec.trustedProxies());
+                spec.trustedProxies(),
+                spec.identity());
     }
 
     private List<FilterSpec> filters(UpstreamSpec upstream, Optional<LoginConfig> login) {

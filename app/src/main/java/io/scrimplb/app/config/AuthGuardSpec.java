@@ -9,7 +9,7 @@ import java.util.Set;
  * application that has {@code auth}, or that could get something meant for one. The load balancer replaces it by a filter; the proxy
  * refuses it as it is.
  *
- * @param headers identity headers, which only {@code auth} may set
+ * @param headers headers that only {@code auth} may set here, beyond the identity headers that the proxy removes from all requests
  * @param cookies beginnings of the names of session cookies
  * @param users those whose passwords are for another owner; may have {@link #ANY_USER}
  * @param logins those that the application uses, and that may answer paths of their own on its hosts

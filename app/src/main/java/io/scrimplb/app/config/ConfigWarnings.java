@@ -46,8 +46,9 @@ final class ConfigWarnings {
         balancer.need(LoadBalancerSchema.STATIC_BACKENDS)
                 .forEach(backend -> found.checkLogins(
                         balancer, backend, SettingsSchema.OWN_FILTERS, backend.need(ApplicationSchema.DOMAINS)));
-        found.checkProxies(
-                balancer.path(LoadBalancerSchema.TRUSTED_PROXIES), LoadBalancerSchema.trustedProxies(balancer));
+        for (var key : List.of(LoadBalancerSchema.TRUSTED_PROXIES, LoadBalancerSchema.IDENTITY_PROXIES)) {
+            found.checkProxies(balancer.path(key), LoadBalancerSchema.networks(balancer, key));
+        }
         if (root.is(ScrimpSchema.ADMIN_TOKEN, AdminConfig::isWeak)) {
             found.warnings.add(
                     root.path(ScrimpSchema.ADMIN_TOKEN) + " has fewer than " + AdminConfig.MIN_TOKEN_CHARACTERS

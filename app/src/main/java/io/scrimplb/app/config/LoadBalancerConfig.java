@@ -20,6 +20,7 @@ import java.util.OptionalLong;
  * @param defaults settings of applications that set none themselves
  * @param transport Netty transport
  * @param trustedProxies proxies whose {@code X-Forwarded-For} and PROXY protocol headers are trusted
+ * @param identityProxies proxies that may send identity headers such as {@code Remote-User}; they are among the trusted proxies
  * @param autoBan empty if failed logins cause no bans
  * @param staticBackends applications on machines without a backend process; their names are unique
  * @param parents load balancers one level up in a tree; empty for none
@@ -33,6 +34,7 @@ public record LoadBalancerConfig(
         ApplicationDefaults defaults,
         Transport transport,
         List<AddressRange> trustedProxies,
+        List<AddressRange> identityProxies,
         Optional<AutoBanConfig> autoBan,
         List<StaticBackendConfig> staticBackends,
         Limits limits,
@@ -50,6 +52,7 @@ public record LoadBalancerConfig(
         allowedListenPorts = List.copyOf(allowedListenPorts);
         allowedDomains = List.copyOf(allowedDomains);
         trustedProxies = List.copyOf(trustedProxies);
+        identityProxies = List.copyOf(identityProxies);
         staticBackends = List.copyOf(staticBackends);
         logins = List.copyOf(logins);
     }

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /** The keys of {@code load-balancer-config}. */
 final class LoadBalancerSchema {
@@ -118,6 +119,12 @@ final class LoadBalancerSchema {
             new ListType<>("networks and presets", ProxyNetworks.TYPE),
             "Networks of the proxies in front of this load balancer, or the presets cloudflare and private. It trusts"
                     + " their X-Forwarded-* headers and their PROXY protocol.");
+    static final Key<List<List<AddressRange>>> IDENTITY_PROXIES = Key.of(
+            "identity-proxies",
+            new ListType<>("networks and presets", ProxyNetworks.TYPE),
+            "Networks of the proxies in front that log users in. Only they may send headers such as Remote-User and"
+                    + " X-Original-URL, so they must remove these from the requests of their own clients, which a CDN"
+                    + " does not do. They also count as trusted-proxies.");
 
     private static final ScalarType<HostPort> STATIC_ADDRESS = new ScalarType<>("host:port", text -> {
         if (text.startsWith(LocalTargetSchema.UNIX + "/")) {
@@ -261,6 +268,7 @@ final class LoadBalancerSchema {
         keys.addAll(List.of(
                 TRANSPORT,
                 TRUSTED_PROXIES,
+                IDENTITY_PROXIES,
                 AutoBanSchema.AUTO_BAN,
                 STATIC_BACKENDS,
                 LoginSchema.LOGINS,
@@ -289,9 +297,9 @@ final class LoadBalancerSchema {
                 || values.is(CERTIFICATES, list -> !list.isEmpty());
     }
 
-    /** The networks of {@code trusted-proxies}, with those of its presets. */
-    static List<AddressRange> trustedProxies(Values values) {
-        return values.need(TRUSTED_PROXIES).stream().flatMap(List::stream).toList();
+    /** The networks that a key lists, with those of its presets. */
+    static List<AddressRange> networks(Values values, Key<List<List<AddressRange>>> key) {
+        return values.need(key).stream().flatMap(List::stream).toList();
     }
 
     /** Spelled as usual, so {@code io_uring} has an underscore. */
@@ -314,6 +322,7 @@ final class LoadBalancerSchema {
         Values timeouts = values.need(TIMEOUTS);
         Values accessLog = values.need(ACCESS_LOG);
         List<LoginConfig> logins = LoginSchema.toConfig(values.need(LoginSchema.LOGINS));
+        List<AddressRange> identityProxies = networks(values, IDENTITY_PROXIES);
         return new LoadBalancerConfig(
                 values.need(PUSH_PERIOD),
                 values.need(PUSH_JITTER),
@@ -322,7 +331,9 @@ final class LoadBalancerSchema {
                 values.need(ALLOWED_DOMAINS),
                 new ApplicationDefaults(values.written(SettingsSchema.DEFAULTS)),
                 values.need(TRANSPORT),
-                trustedProxies(values),
+                Stream.concat(networks(values, TRUSTED_PROXIES).stream(), identityProxies.stream())
+                        .toList(),
+                identityProxies,
                 values.find(AutoBanSchema.AUTO_BAN).map(AutoBanSchema::toConfig),
                 values.need(STATIC_BACKENDS).stream()
                         .map(LoadBalancerSchema::staticBackend)

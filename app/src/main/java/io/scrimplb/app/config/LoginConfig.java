@@ -39,6 +39,20 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
         domains = List.copyOf(domains);
     }
 
+    /** Those of the {@link #headers} that no client may send to any application. */
+    public List<String> identityHeaders() {
+        return headers.stream().filter(name -> !isCredential(name)).toList();
+    }
+
+    /** The other {@link #headers}. Clients log in with these, so only the applications on the login's domains do not get them. */
+    public List<String> credentialHeaders() {
+        return headers.stream().filter(LoginConfig::isCredential).toList();
+    }
+
+    private static boolean isCredential(String header) {
+        return header.equalsIgnoreCase("Authorization") || header.equalsIgnoreCase("Cookie");
+    }
+
     /** How the load balancer talks to the service. */
     public sealed interface Kind {}
 

@@ -118,7 +118,7 @@ final class LoginSchema {
                     "headers",
                     new ListType<>("header names", FilterSchema.HEADER_NAME),
                     "Headers in which the login tells the application who the user is. They are removed from all"
-                            + " requests of clients to its domains.")
+                            + " requests of clients.")
             .defaultsTo("Remote-User,Remote-Groups,Remote-Email,Remote-Name");
 
     static final Key<List<String>> COOKIES = Key.of(

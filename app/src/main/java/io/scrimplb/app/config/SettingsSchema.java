@@ -124,6 +124,13 @@ final class SettingsSchema {
                     ScalarTypes.BOOLEAN,
                     "With false, a request that cannot be repeated, such as a POST, gets a new connection to an http application. It then does not fail if the application stops without a drain. False for containers.")
             .defaultsTo("true");
+    static final Key<Boolean> REUSE_CONNECTIONS = Key.of(
+                    "reuse-connections",
+                    ScalarTypes.BOOLEAN,
+                    "With false, each HTTP/1.1 connection to the application serves one request. This is slower, but"
+                            + " protects clients from an application that sends more than its Content-Length, or"
+                            + " does not read the bodies of requests. NTLM logins then fail.")
+            .defaultsTo("true");
     static final Key<Duration> SLOW_START = Key.of(
                     "slow-start",
                     ScalarTypes.duration(Duration.ZERO, HOUR),
@@ -184,7 +191,16 @@ final class SettingsSchema {
             Setting.of(RETRY_TIMEOUT, all -> all.health().retryTimeout(), Trait.NEEDS_CONNECTIONS),
             Setting.of(TimeoutSchema.OWN_TIMEOUTS, all -> all.health().timeouts(), Trait.NO_DEFAULT)
                     .withOwnKey(TimeoutSchema.OWN_TIMEOUTS),
-            Setting.of(ALWAYS_REUSE, all -> all.health().alwaysReuse(), Trait.NOT_FOR_PARENTS, Trait.NEEDS_CONNECTIONS),
+            Setting.of(
+                    ALWAYS_REUSE,
+                    all -> all.health().reuse() == HealthSpec.Reuse.ALWAYS,
+                    Trait.NOT_FOR_PARENTS,
+                    Trait.NEEDS_CONNECTIONS),
+            Setting.of(
+                    REUSE_CONNECTIONS,
+                    all -> all.health().reuse() != HealthSpec.Reuse.NEVER,
+                    Trait.NOT_FOR_PARENTS,
+                    Trait.NEEDS_CONNECTIONS),
             Setting.of(SLOW_START, all -> all.health().slowStart()),
             Setting.of(MAX_IN_FLIGHT, all -> all.queue().maxInFlight()),
             Setting.of(QUEUE_SIZE, all -> all.queue().maxWaiting(), Trait.NEEDS_CONNECTIONS),
@@ -283,7 +299,7 @@ final class SettingsSchema {
                         values.find(TimeoutSchema.OWN_TIMEOUTS)
                                 .map(TimeoutSchema::toSpec)
                                 .orElse(EndpointTimeouts.NONE),
-                        values.need(ALWAYS_REUSE)),
+                        reuse(values)),
                 new QueueSpec(
                         values.find(MAX_IN_FLIGHT).orElse(QueueSpec.DEFAULT.maxInFlight()),
                         values.need(QUEUE_SIZE),
@@ -292,6 +308,13 @@ final class SettingsSchema {
                 values.find(RolloutSchema.ROLLOUT)
                         .map(RolloutSchema::toSettings)
                         .orElse(RolloutSettings.DEFAULT));
+    }
+
+    private static HealthSpec.Reuse reuse(Values values) {
+        if (!values.need(REUSE_CONNECTIONS)) {
+            return HealthSpec.Reuse.NEVER;
+        }
+        return values.need(ALWAYS_REUSE) ? HealthSpec.Reuse.ALWAYS : HealthSpec.Reuse.IF_REPEATABLE;
     }
 
     private static HealthCheckSpec check(Values health) {

@@ -2,9 +2,13 @@ package io.scrimplb.app.routing;
 
 import io.scrimplb.app.process.ConnectProbe;
 import io.scrimplb.app.process.PortWatch;
+import io.scrimplb.app.process.Problem;
+import io.scrimplb.app.process.Subject;
 import io.scrimplb.proxy.FailingEndpoint;
 import io.scrimplb.proxy.ProxyEngine;
 import io.scrimplb.proxy.UnhealthyEndpoint;
+import io.scrimplb.proxy.endpoint.Endpoint;
+import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.health.EjectionReason;
 import io.scrimplb.proxy.spec.TunnelAddress;
 import io.scrimplb.proxy.transport.ConnectFailures;
@@ -36,6 +40,23 @@ public final class EndpointProblems {
                         one.application() + ' ' + one.address(),
                         one.reason() + ": scrimp status on its machine says why"));
         return causes;
+    }
+
+    /** A warning for each endpoint that has sent more than a response. Such an endpoint still serves its clients. */
+    public static List<Problem> surplus(ProxyEngine proxy) {
+        return proxy.sendingSurplus().stream().map(EndpointProblems::surplus).toList();
+    }
+
+    private static Problem surplus(Endpoint endpoint) {
+        String application = endpoint.key().upstream();
+        String message = endpoint.shown() + " sent surplus bytes after the end of a response, which another client"
+                + " could have received. Its connections are not reused until that has not happened for "
+                + EndpointState.SURPLUS_MEMORY.toMinutes() + " minutes. Fix the application: Content-Length must count"
+                + " bytes and not characters, a response to HEAD must have no body, and the body of each request must"
+                + " be read. Until then, set reuse-connections: false for it";
+        return new Problem(Subject.application(application), message)
+                .warning()
+                .called("surplus " + endpoint.shown(), application + " sends more than its responses announce");
     }
 
     /** A later cause says more than an earlier one. */

@@ -4,6 +4,7 @@ import io.scrimplb.proxy.health.BlockedWorkerDetector;
 import io.scrimplb.proxy.health.ConnectAttemptDelay;
 import io.scrimplb.proxy.health.EndpointHealth;
 import io.scrimplb.proxy.telemetry.EndpointCounters;
+import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
@@ -12,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 public final class EndpointState {
     /** Least time between two log lines about an endpoint. Without it, a fault that comes and goes would be logged at each attempt. */
     static final long FAULT_QUIET_NANOS = 60_000_000_000L;
+
+    /** How long the connections to an endpoint are not reused after it last sent surplus bytes. */
+    public static final Duration SURPLUS_MEMORY = Duration.ofHours(1);
 
     /** A connection whose first packet was lost takes longer than this (RFC 6298, 2.1). */
     private static final long LOST_PACKET_NANOS = 800_000_000L;
@@ -30,6 +34,9 @@ public final class EndpointState {
 
     /** The fault that was logged last; empty after a successful connect. */
     private volatile String fault = "";
+
+    /** When it last sent surplus bytes, as {@link System#nanoTime()}; 0 for never. */
+    private volatile long surplusNanos;
 
     private volatile boolean retired;
     private volatile @Nullable SlowStart slowStart;
@@ -154,6 +161,26 @@ public final class EndpointState {
         }
         fault = newFault;
         return true;
+    }
+
+    /**
+     * Notes that the endpoint has sent surplus bytes: bytes after the end of its response to a request that it had received completely.
+     *
+     * @param nowNanos as {@link System#nanoTime()}
+     */
+    public void recordSurplus(long nowNanos) {
+        surplusNanos = nowNanos;
+    }
+
+    /**
+     * Whether it has sent surplus bytes within {@link #SURPLUS_MEMORY}. Its connections are then not shared between clients, because the
+     * next surplus might arrive too late to be told from a response.
+     *
+     * @param nowNanos as {@link System#nanoTime()}
+     */
+    public boolean sendsSurplus(long nowNanos) {
+        long last = surplusNanos;
+        return last != 0 && nowNanos - last < SURPLUS_MEMORY.toNanos();
     }
 
     /** Whether the endpoint did not accept HTTP/2 in the last TLS handshake that offered it. */

@@ -22,8 +22,8 @@ public final class BoundConnections {
     public interface Connection {
         EndpointState endpoint();
 
-        /** Whether it is open and nothing unexpected has arrived. */
-        boolean usable();
+        /** See {@link io.scrimplb.proxy.upstream.ConnectionPools.Connection#isClean}. */
+        boolean isClean();
 
         /** Serves another exchange of the same client. */
         EndpointStream serveAgain(Exchange next);
@@ -45,9 +45,7 @@ public final class BoundConnections {
         for (Connection connection : idle) {
             if (connection.endpoint() == endpoint) {
                 idle.remove(connection);
-                if (connection.usable()
-                        && !endpoint.health().outOfService()
-                        && !endpoint.health().isHeld()) {
+                if (!endpoint.health().outOfService() && !endpoint.health().isHeld() && connection.isClean()) {
                     return connection;
                 }
                 connection.close();

@@ -14,6 +14,7 @@ import io.scrimplb.proxy.http.SharedCaching;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.EndpointProtocol;
+import io.scrimplb.proxy.spec.HealthSpec;
 import io.scrimplb.proxy.spec.ProxyProtocol;
 import io.scrimplb.proxy.tls.EndpointTlsException;
 import io.scrimplb.proxy.transport.ConnectFailures;
@@ -56,6 +57,11 @@ public final class EndpointSearch {
 
     /** Whether the request told the endpoint to close the connection afterwards. */
     private boolean askedToClose;
+
+    /** Whether the request must not take an idle connection. */
+    private boolean needsNew;
+
+    private boolean expectsPooling;
 
     /** Whether the request was already repeated on a new connection to the same endpoint. */
     private boolean reconnected;
@@ -104,17 +110,25 @@ public final class EndpointSearch {
     }
 
     /**
-     * Whether to tell the endpoint to close the connection after the request, since its PROXY header names this client, or the
-     * request needs a new one.
+     * Decides whether to tell the endpoint to close the connection after the request. That is the case if its PROXY header names this
+     * client, if the endpoint might take the body for another request, or if the application's settings ask for it.
      *
      * @param bound whether the client keeps its connection to the endpoint
      */
-    boolean usesConnectionOnce(boolean bound) {
-        boolean needsNew = !upstream().health().alwaysReuse()
-                && !request.repeatable()
-                && upstream().connection().protocol() == EndpointProtocol.HTTP;
-        askedToClose = (sendsProxyHeader() || needsNew) && !bound;
+    boolean usesConnectionOnce(RequestHead head, boolean bound) {
+        HealthSpec.Reuse reuse = upstream().health().reuse();
+        boolean refusesIdle = upstream().connection().protocol() == EndpointProtocol.HTTP
+                && (reuse == HealthSpec.Reuse.NEVER
+                        || (reuse == HealthSpec.Reuse.IF_REPEATABLE && !request.repeatable()));
+        needsNew = sendsProxyHeader() || (refusesIdle && !bound);
+        askedToClose = (needsNew && !bound) || reuse == HealthSpec.Reuse.NEVER || head.hasUnusualBody();
+        expectsPooling = !askedToClose && !bound && !head.upgrade;
         return askedToClose;
+    }
+
+    /** Whether the head of the request leaves the connection open for the requests of other clients. */
+    public boolean expectsPooling() {
+        return expectsPooling;
     }
 
     /** Gives the request to an endpoint. Prefers the connection that is bound to the client's, on which it may be logged in. */
@@ -239,8 +253,7 @@ public final class EndpointSearch {
 
     private void use(Endpoint endpoint) {
         long maxIdleNanos = request.repeatable() ? EndpointConnections.ANY_AGE : FRESH_NANOS;
-        EndpointStream idle =
-                sendsProxyHeader() || askedToClose ? null : connections().reuse(endpoint, exchange, maxIdleNanos);
+        EndpointStream idle = needsNew ? null : connections().reuse(endpoint, exchange, maxIdleNanos);
         if (idle == null) {
             connect(endpoint);
         } else {

@@ -155,7 +155,7 @@ public final class Exchange {
         search.describe(head, proxies());
         facts.inTree(from, upstream, forwardedClient(), trusted);
         try {
-            boolean oneRequest = search.usesConnectionOnce(facts.connectionLogin || from.bound() != null);
+            boolean oneRequest = search.usesConnectionOnce(head, facts.connectionLogin || from.bound() != null);
             RequestWriter.write(head, from.peer(), trusted, facts, oneRequest, request.headBuffer());
             request.put(in, from.alloc());
         } catch (MalformedBodyException e) {

@@ -13,9 +13,11 @@ import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.Subrequest;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.IdentityHeaders.Sender;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.CompiledListener;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.routing.Snapshot;
@@ -103,7 +105,21 @@ final class FilterRunner extends ParsedRequest {
         go(held == null && mayBegin(), in);
     }
 
+    /** Every request of a client passes here before any filter, condition or balancing policy reads its headers. */
+    private void removeIdentity() {
+        ProxyTrust trust = snapshot().trust();
+        Sender sender = Sender.CLIENT;
+        if (fromParent()) {
+            sender = Sender.PARENT;
+        } else if (stream().peer().trusted(trust.identity())) {
+            sender = Sender.IDENTITY_PROXY;
+        }
+        head().removeIdentity(trust.identityHeaders(), sender);
+        requestEdits().guardTrailer(trust.identityHeaders());
+    }
+
     private boolean mayBegin() {
+        removeIdentity();
         InetAddress forwarded = Objects.requireNonNull(exchange).forwardedClient();
         reply = resources
                 .context()

@@ -12,10 +12,12 @@ import io.scrimplb.proxy.filter.RewrittenTarget;
 import io.scrimplb.proxy.filter.SuspendedRequest;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.HeaderEdits;
+import io.scrimplb.proxy.http.IdentityHeaders.Sender;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.CompiledListener;
 import io.scrimplb.proxy.routing.ListenerHandle;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.CompressSpec;
@@ -81,6 +83,9 @@ public final class RequestPreview extends ParsedRequest {
         this.peer = peer;
         this.secure = secure;
         this.trusted = snapshot.trusted().contains(peer) ? snapshot.trusted() : TrustedNetworks.NONE;
+        ProxyTrust trust = snapshot.trust();
+        head.removeIdentity(
+                trust.identityHeaders(), trust.identity().contains(peer) ? Sender.IDENTITY_PROXY : Sender.CLIENT);
         pass();
     }
 

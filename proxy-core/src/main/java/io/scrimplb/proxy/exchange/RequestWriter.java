@@ -36,7 +36,8 @@ public final class RequestWriter {
     private static final byte[] CONTENT_LENGTH = "Content-Length: ".getBytes(US_ASCII);
     private static final byte[] CHUNKED = "Transfer-Encoding: chunked\r\n".getBytes(US_ASCII);
     private static final byte[] EXPECT = "Expect: 100-continue\r\n".getBytes(US_ASCII);
-    private static final byte[] TE_TRAILERS = "TE: trailers\r\nConnection: TE\r\n".getBytes(US_ASCII);
+    private static final byte[] TE_TRAILERS = "TE: trailers\r\n".getBytes(US_ASCII);
+    private static final byte[] CONNECTION_TE = "Connection: TE\r\n".getBytes(US_ASCII);
     private static final byte[] CLOSE = "Connection: close\r\n".getBytes(US_ASCII);
     private static final byte[] UPGRADE = "Connection: Upgrade\r\nUpgrade: ".getBytes(US_ASCII);
     private static final byte[] X_FORWARDED_FOR = "X-Forwarded-For: ".getBytes(US_ASCII);
@@ -84,11 +85,8 @@ public final class RequestWriter {
             out.put(UPGRADE);
             out.put(head.bytes, head.lines.valueStart[head.upgradeLine], head.lines.valueEnd[head.upgradeLine]);
             out.crlf();
-        } else if (head.wantsTrailers) {
-            out.put(TE_TRAILERS);
-        }
-        if (last && !head.upgrade) {
-            out.put(CLOSE);
+        } else {
+            connection(head, last, out);
         }
         if (trusted) {
             extendForwarding(head, peer, facts.treeClient, out);
@@ -180,6 +178,18 @@ public final class RequestWriter {
         }
         if (runStart >= 0) {
             out.put(head.bytes, runStart, runEnd);
+        }
+    }
+
+    /** Some servers, such as Python's, close only if "close" is the whole value of the first {@code Connection} line. */
+    private static void connection(RequestHead head, boolean last, HeadBuffer out) {
+        if (head.wantsTrailers) {
+            out.put(TE_TRAILERS);
+        }
+        if (last) {
+            out.put(CLOSE);
+        } else if (head.wantsTrailers) {
+            out.put(CONNECTION_TE);
         }
     }
 

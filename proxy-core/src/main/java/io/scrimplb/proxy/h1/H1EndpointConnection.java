@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.h1;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -30,6 +32,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * An HTTP/1.1 connection to an endpoint. Serves one exchange at a time, and waits in a pool between them. Sends requests, and parses
  * and checks the responses.
+ *
+ * <p>HTTP/1.1 matches responses to requests only by their order. Surplus bytes after a response would therefore become the response to the
+ * next request, which is usually that of another client. So a connection is reused only if it {@link #isClean}.
  */
 final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         implements EndpointStream, PendingConnection, ConnectionPools.Connection, BoundConnections.Connection {
@@ -39,6 +44,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         HEAD,
         BODY
     }
+
+    /** Length of {@code HTTP/1.1 408}. */
+    private static final int STATUS_BYTES = 12;
 
     private final H1Resources h1;
     private final EndpointState endpoint;
@@ -58,6 +66,18 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     private boolean closing;
     private long idleSinceNanos;
+
+    /** Whether this connection has added {@code Connection: close} to the request, because its endpoint sends surplus bytes. */
+    private boolean distrusted;
+
+    /** Whether the last exchange ended so that the endpoint has no reason to send more. Further bytes are then its fault. */
+    private boolean finished;
+
+    /** Set while the end of a response is reported on an encrypted connection. The TLS engine may still hold bytes that follow it. */
+    private boolean decrypting;
+
+    /** Whether the connection enters the pool as soon as {@link #decrypting} ends. */
+    private boolean awaitsPool;
 
     /**
      * @param exchange the first to serve; null for none
@@ -86,10 +106,19 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         return state != State.QUIET;
     }
 
-    @Override
-    public boolean usable() {
+    boolean isOpen() {
         Channel open = channel;
         return open != null && open.isActive() && !closing && !lost;
+    }
+
+    @Override
+    public boolean isClean() {
+        Channel open = channel;
+        if (open == null || !isOpen() || decrypting) {
+            return false;
+        }
+        boolean insideRecord = encrypts && HeldInput.of(open) > 0;
+        return !insideRecord && h1.loop.unreadInput().isAbsent(open);
     }
 
     @Override
@@ -107,6 +136,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     void serve(Exchange next) {
         exchange = next;
         reused = true;
+        finished = false;
     }
 
     @Override
@@ -142,16 +172,20 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void release(boolean reusable) {
         setReading(true);
-        if (reusable) {
-            h1.keep(this);
-        } else {
+        finished = reusable;
+        if (!reusable) {
             close();
+        } else if (decrypting) {
+            awaitsPool = true;
+        } else {
+            h1.keep(this);
         }
     }
 
     @Override
     public BoundConnections.Connection bind() {
         setReading(true);
+        finished = true;
         return this;
     }
 
@@ -163,7 +197,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     @Override
     public void send(OutgoingRequest request) {
-        output.send(request);
+        distrusted = exchange != null && exchange.search().expectsPooling() && endpoint.sendsSurplus(h1.loop.now());
+        closing |= distrusted;
+        output.send(request, distrusted);
     }
 
     @Override
@@ -255,6 +291,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         h1.loop.tick();
         ByteBuf in = (ByteBuf) message;
         int readBytes = in.readableBytes();
+        boolean wasIdle = exchange == null;
         if (!partialHead.isEmpty()) {
             partialHead.append(in, ctx.alloc());
             in = partialHead.take();
@@ -273,11 +310,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             if (exchange != null && state == State.BODY && SplicedBody.pays(readBytes, body.remaining())) {
                 splice(ctx, exchange);
             }
-            if (in.isReadable()
-                    && exchange == null
-                    && ctx.channel().isActive()
-                    && ctx.pipeline().context(this) != null) {
-                // Nobody asked for these bytes. They could be mistaken for the next response.
+            if (in.isReadable() && exchange == null && !ctx.isRemoved()) {
+                if (finished && !(wasIdle && isIdleTimeout(in))) {
+                    endpoint.recordSurplus(h1.loop.now());
+                }
+                finished = false;
                 close();
             }
         } catch (MalformedBodyException e) {
@@ -290,6 +327,12 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } finally {
             in.release();
         }
+    }
+
+    /** A correct server may send 408 before it closes an idle connection (RFC 9110, 15.5.9). */
+    private static boolean isIdleTimeout(ByteBuf in) {
+        String start = in.toString(in.readerIndex(), Math.min(in.readableBytes(), STATUS_BYTES), US_ASCII);
+        return start.startsWith("HTTP/1.") && start.endsWith(" 408");
     }
 
     /** @return false when more bytes are needed */
@@ -319,7 +362,8 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
         } else if (head.status < 200) {
             current.response().interim(head);
         } else {
-            keepAlive = head.keepAlive();
+            // A distrusted endpoint closes because it was asked to. Surplus bytes must still count against it.
+            keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
             current.response().head(head, body);
             if (body.done() && exchange == current) {
@@ -367,10 +411,17 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     private void responseEnded(Exchange current, boolean unreadBytes) {
-        boolean reusable = keepAlive && !unreadBytes && !lost;
+        closing |= unreadBytes;
         exchange = null;
         state = State.QUIET;
-        current.response().end(this, reusable, body.trailers());
+        // The call below may start the client's next request, which looks for a connection at once.
+        decrypting = encrypts;
+        current.response().end(this, keepAlive && !lost, body.trailers());
+        decrypting = false;
+        if (awaitsPool) {
+            awaitsPool = false;
+            h1.keep(this);
+        }
     }
 
     private void refuse(Exchange current, String fault, String excerpt) {
@@ -428,6 +479,14 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             closing = true;
             if (exchange == null) {
                 ctx.close();
+            }
+        } else if (event == Dialer.Event.EARLIER_INPUT) {
+            Exchange current = exchange;
+            exchange = null;
+            closing = true;
+            finished = true;
+            if (current != null) {
+                current.response().endpointLost(this);
             }
         }
     }

@@ -133,7 +133,7 @@ public final class H1Resources implements EndpointConnections {
     void keep(H1EndpointConnection connection) {
         if (connection.endpoint().retired()
                 || context.draining()
-                || !connection.usable()
+                || !connection.isOpen()
                 || !pools.offer(connection.endpoint(), connection, loop.now())) {
             connection.close();
         }

@@ -8,10 +8,13 @@ import io.scrimplb.proxy.http.ChunkedBody;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.TrailerFields;
 import io.scrimplb.proxy.transport.SendBuffer;
+import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /** Writes requests to an HTTP/1.1 connection, and puts a body into chunks if its length is unknown. */
 final class RequestOutput {
+    private static final byte[] CLOSE = "Connection: close\r\n".getBytes(StandardCharsets.US_ASCII);
+
     private final SendBuffer sending;
     private @Nullable Channel channel;
     private boolean framesBody;
@@ -30,25 +33,38 @@ final class RequestOutput {
         ended = true;
     }
 
-    void send(OutgoingRequest request) {
+    /** @param addsClose whether to add {@code Connection: close} to the head */
+    void send(OutgoingRequest request, boolean addsClose) {
         Channel open = channel;
         if (open == null || ended) {
             return;
         }
         framesBody = request.unframed();
         HeadBuffer first = request.first();
+        int sent = addsClose ? sendRequestLineAndClose(first, open) : 0;
         if (!framesBody) {
-            first.sendTo(sending, open);
+            first.sendTo(sending, open, sent, first.length());
             return;
         }
         int head = request.headLength();
-        first.sendTo(sending, open, 0, head);
+        first.sendTo(sending, open, sent, head);
         if (first.length() > head) {
             write(ChunkedBody.chunk(Unpooled.wrappedBuffer(first.array(), head, first.length() - head), open.alloc()));
         }
         if (request.done()) {
             write(ChunkedBody.lastChunk(request.trailers(), open.alloc()));
         }
+    }
+
+    /** The new line comes first, because some servers read only the first {@code Connection} line. Returns the length of the request line. */
+    private int sendRequestLineAndClose(HeadBuffer head, Channel to) {
+        int length = 1;
+        while (head.array()[length - 1] != '\n') {
+            length++;
+        }
+        head.sendTo(sending, to, 0, length);
+        sending.put(to, CLOSE, 0, CLOSE.length);
+        return length;
     }
 
     /** @param part is released by this output */

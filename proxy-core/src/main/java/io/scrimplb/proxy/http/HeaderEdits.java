@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** Changes to the header of one message, in the order in which they were asked for. Used again for the next message; not thread-safe. */
 public final class HeaderEdits {
@@ -14,6 +15,7 @@ public final class HeaderEdits {
     private HeaderEdit[] edits = NONE;
     private int count;
     private List<String> reservedCookies = List.of();
+    private @Nullable IdentityHeaders identity;
 
     private HeaderEdits(boolean anySpelling) {
         this.anySpelling = anySpelling;
@@ -54,6 +56,18 @@ public final class HeaderEdits {
         }
         count = 0;
         reservedCookies = List.of();
+        identity = null;
+    }
+
+    /** Keeps these identity headers out of the trailer of a request, whoever has sent it. */
+    public void guardTrailer(IdentityHeaders forbidden) {
+        identity = forbidden;
+    }
+
+    /** Whether a line of the message's trailer, named by these bytes, is left out. */
+    boolean dropsFromTrailer(byte[] b, int nameStart, int nameEnd) {
+        return drops(b, nameStart, nameEnd)
+                || (identity != null && identity.forbids(IdentityHeaders.Sender.CLIENT, b, nameStart, nameEnd));
     }
 
     /** Keeps the application and later changes from setting cookies whose names begin with one of these. See {@link #dropReserved}. */

@@ -14,6 +14,11 @@ import org.jspecify.annotations.Nullable;
 public final class RequestHead {
     private static final int MAX_METHOD_BYTES = 24;
 
+    /** The methods whose requests normally have a body: those of RFC 9110, PATCH, QUERY, and the frequent ones of WebDAV. */
+    private static final String[] METHODS_WITH_BODY = {
+        "POST", "PUT", "PATCH", "QUERY", "PROPFIND", "PROPPATCH", "REPORT", "SEARCH", "LOCK"
+    };
+
     // Results of requestLine() other than an index.
     private static final int WRONG_VERSION = -2;
     private static final int MALFORMED = -3;
@@ -142,6 +147,34 @@ public final class RequestHead {
         return copy;
     }
 
+    /**
+     * Removes the identity headers that the sender must not supply, as if it had never sent them. The head must be valid. Call this before
+     * the path is changed, because the head is parsed again if a line was removed.
+     */
+    public void removeIdentity(IdentityHeaders identity, IdentityHeaders.Sender sender) {
+        int end = length;
+        // From the last line to the first, so that the positions of the remaining lines stay valid.
+        for (int i = lines.count - 1; i >= 0; i--) {
+            if (identity.forbids(sender, bytes, lines.nameStart[i], lines.nameEnd[i])) {
+                int next = lines.lineEnd(i);
+                System.arraycopy(bytes, next, bytes, lines.nameStart[i], end - next);
+                end -= next - lines.nameStart[i];
+            }
+        }
+        if (end < length) {
+            boolean wasHttp2 = http2;
+            boolean wasHttp3 = http3;
+            boolean endedStream = endsStream;
+            LocalReply refusal = parse(bytes, end, new LimitSpec(length, lines.count, 1));
+            if (refusal != null) {
+                throw new IllegalStateException(refusal.message());
+            }
+            http2 = wasHttp2;
+            http3 = wasHttp3;
+            endsStream = endedStream;
+        }
+    }
+
     private int requestLine(int length) {
         int at = 0;
         while (Ascii.isToken(bytes[at])) {
@@ -220,7 +253,7 @@ public final class RequestHead {
         if (hosts > 1 || (hosts == 0 && minorVersion == 1)) {
             return NO_HOST;
         }
-        upgrade = upgradeLine >= 0 && lines.connectionUpgrade && minorVersion == 1 && mayUpgrade();
+        upgrade = upgradeLine >= 0 && lines.connectionUpgrade && minorVersion == 1 && mayUpgrade() && !hasUnusualBody();
         return null;
     }
 
@@ -360,6 +393,22 @@ public final class RequestHead {
 
     public boolean hasBody() {
         return http2 ? !endsStream : lines.chunked || lines.contentLength > 0;
+    }
+
+    /**
+     * Whether the request has a body although its method normally has none, such as GET. Many applications do not read such a body, and
+     * take it for the next request unless the connection ends (RFC 9110, 9.3.1).
+     */
+    public boolean hasUnusualBody() {
+        if (lines.contentLength <= 0 && !unknownLength()) {
+            return false;
+        }
+        for (String method : METHODS_WITH_BODY) {
+            if (methodIs(method)) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Whether the body has no announced length, so that HTTP/1.1 needs chunks. */

@@ -74,13 +74,13 @@ public final class TrailerFields {
     }
 
     /**
-     * Leaves out the fields that were set or removed in the header.
+     * Leaves out the fields that were set or removed in the header, and the identity headers of a request.
      *
      * @param lines as returned by {@link #allowed}
      * @param edits null for none
      */
     static byte[] without(byte[] lines, @Nullable HeaderEdits edits) {
-        if (edits == null || edits.count() == 0 || lines.length == 0) {
+        if (edits == null || lines.length == 0) {
             return lines;
         }
         ByteArrayOutputStream kept = new ByteArrayOutputStream(lines.length);
@@ -88,7 +88,7 @@ public final class TrailerFields {
         int start = 0;
         while (start < lines.length) {
             int end = text.indexOf('\n', start) + 1;
-            if (!edits.drops(lines, start, text.indexOf(':', start))) {
+            if (!edits.dropsFromTrailer(lines, start, text.indexOf(':', start))) {
                 kept.write(lines, start, end - start);
             }
             start = end;

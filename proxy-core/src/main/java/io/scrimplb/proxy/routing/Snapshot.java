@@ -25,7 +25,7 @@ public final class Snapshot {
     private final LimitSpec limits;
     private final Deadlines deadlines;
     private final Duration connectTimeout;
-    private final TrustedNetworks trusted;
+    private final ProxyTrust trust;
 
     /** Timeouts in nanoseconds, see {@link TimeoutSpec}, and the minimum rate of clients, see {@link LimitSpec}. */
     public record Deadlines(
@@ -59,7 +59,7 @@ public final class Snapshot {
             CertificateTable certificates,
             LimitSpec limits,
             TimeoutSpec timeouts,
-            TrustedNetworks trusted) {
+            ProxyTrust trust) {
         this.revision = revision;
         this.http = Map.copyOf(http);
         this.sessions = Map.copyOf(sessions);
@@ -68,7 +68,7 @@ public final class Snapshot {
         this.limits = limits;
         this.deadlines = Deadlines.of(timeouts, limits);
         this.connectTimeout = timeouts.connect();
-        this.trusted = trusted;
+        this.trust = trust;
     }
 
     public long revision() {
@@ -151,13 +151,17 @@ public final class Snapshot {
         return upstream.health().timeouts().connect().orElse(connectTimeout);
     }
 
+    public ProxyTrust trust() {
+        return trust;
+    }
+
     public TrustedNetworks trusted() {
-        return trusted;
+        return trust.forwarding();
     }
 
     /** Whose forwarding headers count at a listener. One for parents has checked its peers when they connected. */
     public TrustedNetworks trusted(ListenerHandle listener) {
-        return listener.forParents() ? TrustedNetworks.ALL : trusted;
+        return listener.forParents() ? TrustedNetworks.ALL : trusted();
     }
 
     /** Number of routes of all open listeners. */

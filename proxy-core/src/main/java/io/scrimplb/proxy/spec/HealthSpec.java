@@ -12,8 +12,7 @@ import java.util.Optional;
  * @param retryTimeout time without a response after which an idempotent request goes to another endpoint; empty for never
  * @param site what checks tell the application
  * @param timeouts how long to wait for an endpoint
- * @param alwaysReuse whether a request that cannot be repeated may take a kept connection of plain HTTP/1.1. An endpoint that stops without
- *     notice closes those, and the request may be on its way. A new connection is refused instead, and the request goes elsewhere
+ * @param reuse which requests may take an HTTP/1.1 connection that has served another request
  */
 public record HealthSpec(
         Optional<HealthCheckSpec> check,
@@ -22,7 +21,21 @@ public record HealthSpec(
         Optional<Duration> retryTimeout,
         SiteSpec site,
         EndpointTimeouts timeouts,
-        boolean alwaysReuse) {
+        Reuse reuse) {
+    /** Which requests may take an HTTP/1.1 connection that has served another request. */
+    public enum Reuse {
+        ALWAYS,
+
+        /**
+         * In clear text, only requests that can be repeated. An endpoint that stops without notice closes its idle connections, while a
+         * request may be on its way. A new connection is refused instead, and the request goes to another endpoint.
+         */
+        IF_REPEATABLE,
+
+        /** Every connection ends after one request, for endpoints that cannot be trusted to keep messages apart. */
+        NEVER
+    }
+
     /** No checks; up to half of the endpoints may be ejected; full share after 30 s. */
     public static final HealthSpec DEFAULT = new HealthSpec(Optional.empty(), 50, Duration.ofSeconds(30));
 
@@ -33,7 +46,7 @@ public record HealthSpec(
             Duration slowStart,
             Optional<Duration> retryTimeout,
             SiteSpec site) {
-        this(check, maxEjectedPercent, slowStart, retryTimeout, site, EndpointTimeouts.NONE, true);
+        this(check, maxEjectedPercent, slowStart, retryTimeout, site, EndpointTimeouts.NONE, Reuse.ALWAYS);
     }
 
     /** Without a timeout for retries, and for an unknown site. */
@@ -42,14 +55,14 @@ public record HealthSpec(
     }
 
     public HealthSpec with(Optional<HealthCheckSpec> other) {
-        return new HealthSpec(other, maxEjectedPercent, slowStart, retryTimeout, site, timeouts, alwaysReuse);
+        return new HealthSpec(other, maxEjectedPercent, slowStart, retryTimeout, site, timeouts, reuse);
     }
 
     public HealthSpec with(SiteSpec other) {
-        return new HealthSpec(check, maxEjectedPercent, slowStart, retryTimeout, other, timeouts, alwaysReuse);
+        return new HealthSpec(check, maxEjectedPercent, slowStart, retryTimeout, other, timeouts, reuse);
     }
 
     public HealthSpec with(EndpointTimeouts other) {
-        return new HealthSpec(check, maxEjectedPercent, slowStart, retryTimeout, site, other, alwaysReuse);
+        return new HealthSpec(check, maxEjectedPercent, slowStart, retryTimeout, site, other, reuse);
     }
 }

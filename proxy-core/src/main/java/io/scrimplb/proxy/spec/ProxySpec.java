@@ -13,6 +13,7 @@ import java.util.List;
  * @param limits on what clients and backends can make the proxy hold
  * @param timeouts for each phase of a connection
  * @param trustedProxies networks in CIDR form whose forwarding headers and PROXY headers are trusted
+ * @param identity the identity headers that clients cannot send, and the proxies that can
  */
 public record ProxySpec(
         long revision,
@@ -22,12 +23,26 @@ public record ProxySpec(
         TlsSpec tls,
         LimitSpec limits,
         TimeoutSpec timeouts,
-        List<String> trustedProxies) {
+        List<String> trustedProxies,
+        IdentitySpec identity) {
     public ProxySpec {
         listeners = List.copyOf(listeners);
         routes = List.copyOf(routes);
         upstreams = List.copyOf(upstreams);
         trustedProxies = List.copyOf(trustedProxies);
+    }
+
+    /** A spec in which nobody may send the well-known identity headers. */
+    public ProxySpec(
+            long revision,
+            List<ListenerSpec> listeners,
+            List<RouteSpec> routes,
+            List<UpstreamSpec> upstreams,
+            TlsSpec tls,
+            LimitSpec limits,
+            TimeoutSpec timeouts,
+            List<String> trustedProxies) {
+        this(revision, listeners, routes, upstreams, tls, limits, timeouts, trustedProxies, IdentitySpec.DEFAULT);
     }
 
     /** A spec without TLS. */

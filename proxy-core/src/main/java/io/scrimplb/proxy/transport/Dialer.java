@@ -58,7 +58,13 @@ public final class Dialer {
     /** An event on a connection to an endpoint. */
     public enum Event {
         /** Its tunnel ends soon. It should finish its requests, and get no others. */
-        GOING_AWAY
+        GOING_AWAY,
+
+        /**
+         * The endpoint had sent the bytes that follow before it got the current request, but they were still in the tunnel when the
+         * connection was reused. The connection closes after them.
+         */
+        EARLIER_INPUT
     }
 
     private static final long LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -271,6 +277,9 @@ public final class Dialer {
         ChannelFactory<Channel> channels = () -> {
             Channel socket = api.client();
             loop.memory().watch(socket);
+            if (!api.readsAtOnce()) {
+                UnreadInput.watchReads(socket);
+            }
             return socket;
         };
         return common(loop, timeout)

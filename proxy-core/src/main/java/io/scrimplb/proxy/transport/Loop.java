@@ -41,6 +41,7 @@ public final class Loop {
     private final MemoryLedger memory;
     private final KernelPipes pipes;
     private @Nullable DatagramIo datagrams;
+    private @Nullable UnreadInput unreadInput;
     private Sweepable[] swept = new Sweepable[64];
     private int sweptCount;
 
@@ -91,6 +92,14 @@ public final class Loop {
             datagrams = new DatagramIo(readsAtOnce);
         }
         return datagrams;
+    }
+
+    /** Checks the loop's connections before they are reused. Takes its memory at the first call. */
+    public UnreadInput unreadInput() {
+        if (unreadInput == null) {
+            unreadInput = new UnreadInput();
+        }
+        return unreadInput;
     }
 
     /** Lets a channel read into the loop's shared buffer, if the socket API allows it. To be called before the first read. */

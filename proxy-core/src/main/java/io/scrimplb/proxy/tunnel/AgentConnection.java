@@ -218,6 +218,7 @@ final class AgentConnection extends TunnelConnection {
     private void join(WireStream stream, Channel application) {
         StreamChannel client = channelFor(stream.id);
         EventLoops.limitBuffers(client);
+        client.confirmReuseIf(() -> application.isActive() && loop.unreadInput().isAbsent(application));
         // The relay turns both on. What arrives before must neither be lost nor close a channel.
         for (Channel side : List.of(client, application)) {
             side.config().setAutoRead(false);

@@ -11,18 +11,22 @@ import io.netty.channel.ConnectTimeoutException;
 import io.netty.channel.EventLoop;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
+import io.scrimplb.proxy.transport.Dialer;
 import io.scrimplb.proxy.transport.Loop;
 import io.scrimplb.proxy.transport.MemoryLedger;
 import io.scrimplb.proxy.transport.TunnelException;
+import io.scrimplb.proxy.transport.UnreadInput;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -30,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * in the channel's queue until the tunnel has sent it, so the water marks and the count of held memory apply as for a socket. Used on its
  * event loop; see {@link TunnelStream} for the other half.
  */
-final class StreamChannel extends AbstractChannel implements DuplexChannel {
+final class StreamChannel extends AbstractChannel implements DuplexChannel, UnreadInput.Source {
     /** Reads are reported to the other half from this size on. Less than half a window, at which the sender is told. */
     private static final int REPORTED_BYTES = StreamWindow.FIRST_BYTES / 4;
 
@@ -61,6 +65,12 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
     private boolean inputShutdown;
     private boolean outputShutdown;
 
+    /** At a load balancer, whether the stream was reused and the backend has not yet confirmed that it was clean. */
+    private boolean unconfirmed;
+
+    /** At a backend, tells whether the application has sent nothing that is still unread. */
+    private BooleanSupplier applicationIsQuiet = () -> true;
+
     /**
      * @param unreadWeight an unread byte counts as so many that are held
      * @param opener begins to open the stream when the channel connects. Called on the channel's event loop
@@ -70,6 +80,33 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
         this.opener = opener;
         this.memory = loop.memory();
         this.unread = new ReceiveBacklog(loop, unreadWeight, this::cutOff);
+    }
+
+    // ---- reuse for another request; see the package description
+
+    @Override
+    public boolean hasNoUnreadInput() {
+        if (!unread.isEmpty()) {
+            deliver();
+            return false;
+        }
+        unconfirmed = true;
+        Objects.requireNonNull(stream).mark();
+        return true;
+    }
+
+    /** Sets the check that a backend makes before it confirms a reuse. */
+    void confirmReuseIf(BooleanSupplier quiet) {
+        applicationIsQuiet = quiet;
+    }
+
+    /** A mark has arrived. At a load balancer it is the confirmation, and at a backend the request for one. */
+    void marked() {
+        if (unconfirmed) {
+            unconfirmed = false;
+        } else if (open && applicationIsQuiet.getAsBoolean()) {
+            Objects.requireNonNull(stream).mark();
+        }
     }
 
     // ---- what the other half reports
@@ -93,6 +130,11 @@ final class StreamChannel extends AbstractChannel implements DuplexChannel {
         if (!open) {
             bytes.release();
             return;
+        }
+        if (unconfirmed) {
+            unconfirmed = false;
+            streamClosed = true;
+            pipeline().fireUserEventTriggered(Dialer.Event.EARLIER_INPUT);
         }
         try {
             unread.take(bytes);

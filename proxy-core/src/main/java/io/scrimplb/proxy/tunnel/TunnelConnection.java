@@ -103,7 +103,7 @@ abstract class TunnelConnection {
             tls.setWrapDataSize(0);
         }
         this.writer = new TunnelWriter(channel);
-        this.reader = new TunnelReader(backend, new Frames(), this::data);
+        this.reader = new TunnelReader(backend, new Frames(), this::data, this::marked);
         channel.pipeline().addLast(new Events());
         this.timer = plan(TICK_MILLIS);
         channel.closeFuture().addListener(closed -> timer.cancel(false));
@@ -271,6 +271,14 @@ abstract class TunnelConnection {
         if (ends) {
             owner.inputEnded();
             stream.endInput();
+        }
+    }
+
+    private void marked(int streamId) {
+        WireStream stream = streams.get(streamId);
+        if (stream != null && stream.owner != null && (backend || stream.expectsMark)) {
+            stream.expectsMark = false;
+            stream.owner.marked();
         }
     }
 

@@ -11,6 +11,7 @@ import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Flags;
 import io.netty.handler.codec.http2.Http2FrameListener;
 import io.netty.handler.codec.http2.Http2FrameTypes;
+import java.util.function.IntConsumer;
 
 /**
  * Reads the frames of a connection. Data is passed on as it arrives, so no frame of data is gathered or copied. Netty decodes all other
@@ -38,6 +39,7 @@ final class TunnelReader {
             new DefaultHttp2FrameReader(new DefaultHttp2HeadersDecoder(true, MAX_CONTROL_BYTES));
     private final Http2FrameListener listener;
     private final Receiver receiver;
+    private final IntConsumer marked;
 
     /** What has arrived of the present frame, except for data. */
     private final ByteBuf frame =
@@ -50,8 +52,12 @@ final class TunnelReader {
     private int emptyFrames;
     private boolean stopped;
 
-    /** @param backend whether this side is the backend, which gets the preface */
-    TunnelReader(boolean backend, Http2FrameListener listener, Receiver receiver) {
+    /**
+     * @param backend whether this side is the backend, which gets the preface
+     * @param marked gets the stream id of a frame with the {@link TunnelWriter#REUSE_MARK}, before the receiver gets its data
+     */
+    TunnelReader(boolean backend, Http2FrameListener listener, Receiver receiver, IntConsumer marked) {
+        this.marked = marked;
         this.preface = backend ? Http2CodecUtil.connectionPrefaceBuf() : Unpooled.EMPTY_BUFFER;
         this.listener = listener;
         this.receiver = receiver;
@@ -79,8 +85,7 @@ final class TunnelReader {
             missingBytes -= length;
             if (type() == Http2FrameTypes.DATA) {
                 int next = in.readerIndex() + length;
-                int streamId = frame.getInt(5) & Integer.MAX_VALUE;
-                receiver.data(streamId, in, length, missingBytes == 0 && has(Http2Flags.END_STREAM));
+                receiver.data(streamId(), in, length, missingBytes == 0 && has(Http2Flags.END_STREAM));
                 in.readerIndex(next);
             } else {
                 frame.writeBytes(in, length);
@@ -100,11 +105,18 @@ final class TunnelReader {
             emptyFrames = missingBytes > 0 || has(Http2Flags.END_STREAM) ? 0 : emptyFrames + 1;
             require(emptyFrames <= MAX_EMPTY_FRAMES, "empty frames");
             require(missingBytes <= TunnelWriter.MAX_FRAME_BYTES && !has(Http2Flags.PADDED), "invalid data");
+            if (has(TunnelWriter.REUSE_MARK)) {
+                marked.accept(streamId());
+            }
         } else {
             require(missingBytes <= MAX_CONTROL_BYTES, "a frame that is too long");
             require(type() != Http2FrameTypes.PUSH_PROMISE, "a push");
             require(type() != Http2FrameTypes.HEADERS || has(Http2Flags.END_HEADERS), "a head in several frames");
         }
+    }
+
+    private int streamId() {
+        return frame.getInt(5) & Integer.MAX_VALUE;
     }
 
     private byte type() {

@@ -61,6 +61,17 @@ final class TunnelStream {
         });
     }
 
+    /** Puts the {@link TunnelWriter#REUSE_MARK} on the next bytes that are written, unless older ones still wait. */
+    void mark() {
+        ask(() -> {
+            WireStream at = wire;
+            if (at != null && !at.hasUnsentBytes()) {
+                at.marksNextFrame = true;
+                at.expectsMark = true;
+            }
+        });
+    }
+
     void endOutput() {
         ask(() -> {
             WireStream at = wire;
@@ -192,6 +203,12 @@ final class TunnelStream {
         if (bytes != null && (released || !tell(() -> channel.received(bytes)))) {
             bytes.release();
         }
+    }
+
+    /** The bytes that arrive next have the {@link TunnelWriter#REUSE_MARK}. */
+    void marked() {
+        passOn();
+        tell(channel::marked);
     }
 
     void inputEnded() {

@@ -32,6 +32,9 @@ final class TunnelWriter {
     /** Frames without data that may wait for a side that does not read. Enough to open, widen and reset all streams at once. */
     static final int MAX_WAITING_CONTROL_BYTES = 128 * TunnelConnection.MAX_STREAMS;
 
+    /** The flag of the first DATA frame after a stream was reused; see the package description. HTTP/2 does not use this bit. */
+    static final short REUSE_MARK = 0x40;
+
     private static final int HEAD_BYTES = Http2CodecUtil.FRAME_HEADER_LENGTH;
 
     private final Channel channel;
@@ -215,7 +218,9 @@ final class TunnelWriter {
             connectionWindow -= bytes;
             for (; bytes > 0; bytes -= frameBytes) {
                 int length = Math.min(bytes, frameBytes);
-                stream.moveTo(begin(out, length, Http2FrameTypes.DATA, 0, stream.id), length);
+                int flags = stream.marksNextFrame ? REUSE_MARK : 0;
+                stream.marksNextFrame = false;
+                stream.moveTo(begin(out, length, Http2FrameTypes.DATA, flags, stream.id), length);
             }
             stream.proceed();
         }

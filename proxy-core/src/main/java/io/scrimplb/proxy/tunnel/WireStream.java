@@ -21,6 +21,12 @@ final class WireStream {
     /** Whether it has a place among the turns of the {@link TunnelWriter}. */
     boolean scheduled;
 
+    /** Whether the next frame of data gets the {@link TunnelWriter#REUSE_MARK}. */
+    boolean marksNextFrame;
+
+    /** Whether this side has asked for a mark since the last one arrived. A load balancer ignores other marks. */
+    boolean expectsMark;
+
     private final ArrayDeque<ByteBuf> unsent = new ArrayDeque<>(2);
     private long unsentBytes;
 

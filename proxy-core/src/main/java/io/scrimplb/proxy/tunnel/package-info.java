@@ -5,6 +5,10 @@
  * load balancer ({@link io.scrimplb.proxy.tunnel.TunnelHub}) accepts, and is the client. Each connection to an endpoint is one CONNECT
  * stream (RFC 9113, 8.5) that carries the same bytes as a socket would. So the rest of the proxy needs to know nothing about tunnels.
  *
+ * <p>A load balancer cannot see what waits at the backend, or is on its way, when it reuses a stream for another request. So it marks the
+ * first DATA frame of that request with a flag. If the backend has nothing left from the application at that point, it marks its next DATA
+ * frame too. Bytes that arrive without that mark are older than the request. This needs no further frame and no round trip.
+ *
  * <p>A UDP flow is one stream too, with a method of its own and a length before each datagram ({@code DatagramFrames}). The backend has
  * a socket for it ({@code AgentFlows}).
  *

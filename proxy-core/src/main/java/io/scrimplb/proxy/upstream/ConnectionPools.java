@@ -38,8 +38,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
 
     /** A connection that can wait in a pool. */
     public interface Connection {
-        /** Whether it is open and nothing unexpected has arrived. */
-        boolean usable();
+        /** Whether it is open and nothing has arrived since its last response. Asks the kernel, so call it just before the reuse. */
+        boolean isClean();
 
         /** Whether it has had more than one request. */
         boolean reused();
@@ -74,7 +74,9 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             }
             pool.pollLast();
             idleCount--;
-            if (last.usable() && !endpoint.health().outdates(last.idleSinceNanos())) {
+            if (!endpoint.sendsSurplus(nowNanos)
+                    && !endpoint.health().outdates(last.idleSinceNanos())
+                    && last.isClean()) {
                 return last;
             }
             last.close();
@@ -94,7 +96,8 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         }
         if (pool.size() >= MAX_IDLE
                 || idleCount >= MAX_IDLE_PER_LOOP
-                || endpoint.health().isHeld()) {
+                || endpoint.health().isHeld()
+                || endpoint.sendsSurplus(nowNanos)) {
             return false;
         }
         BlockedWorkerDetector worker = endpoint.blockedWorker();

@@ -43,6 +43,25 @@ class HeaderForwardingTest {
         return endpoint.next().head();
     }
 
+    @Test
+    void identityAndPathHeadersAreRemovedEvenForATrustedProxy() throws Exception {
+        MessageHead head = forwardedFromTrusted(
+                "Remote-User: forged",
+                "x-before: 1",
+                "REMOTE_GROUPS: forged",
+                "Remote.Email: forged",
+                "X-Forwarded-User: forged",
+                "X-Client-Subject: forged",
+                "remote-user-agent: 2",
+                "Client-Cert: forged",
+                "X-Original-URL: /forged",
+                "X_Rewrite_Url: /forged",
+                "X-Forwarded-Uri: /forged",
+                "Remote-User: forged again");
+
+        assertThat(head.raw()).doesNotContain("forged").contains("x-before: 1\r\nremote-user-agent: 2\r\n");
+    }
+
     private static List<String> linesOfTheClient(MessageHead head) {
         return head.fields().stream()
                 .filter(field -> !OURS.contains(field.name().toLowerCase(Locale.ROOT)))

@@ -13,6 +13,17 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Runs the behaviour tests with HTTP/2 clients. Leaves out tests that have no meaning in HTTP/2 or an own version elsewhere. */
 class Http2SuitesTest {
     @Nested
+    class CleanConnections extends CleanConnectionTest {
+        {
+            proxy.overHttp2();
+        }
+
+        /** HTTP/2 has no header {@code Upgrade}. */
+        @Override
+        void anUpgradeDoesNotKeepTheConnectionOpenForAnIgnoredBody() {}
+    }
+
+    @Nested
     class Bodies extends BodyTest {
         {
             proxy.overHttp2();

@@ -20,6 +20,17 @@ import org.junit.jupiter.params.provider.Arguments;
 /** Runs the behaviour tests with HTTP/3 clients. Leaves out tests that have no meaning in HTTP/3 or an own version elsewhere. WebSocketTest does not run, because WebSockets stay on TCP. */
 class Http3SuitesTest {
     @Nested
+    class CleanConnections extends CleanConnectionTest {
+        {
+            proxy.overHttp3();
+        }
+
+        /** HTTP/3 has no header {@code Upgrade}. */
+        @Override
+        void anUpgradeDoesNotKeepTheConnectionOpenForAnIgnoredBody() {}
+    }
+
+    @Nested
     class Bodies extends BodyTest {
         {
             // The search for leaks makes each packet slow, so bodies are smaller.

@@ -7,6 +7,13 @@ import org.junit.jupiter.api.Tag;
 /** Runs behaviour tests with all endpoints behind a tunnel. */
 class TunnelSuitesTest {
     @Nested
+    class CleanConnections extends CleanConnectionTest {
+        {
+            proxy.throughTunnel();
+        }
+    }
+
+    @Nested
     class WebSockets extends WebSocketTest {
         {
             proxy.throughTunnel();

@@ -21,6 +21,18 @@ final class EndpointStateTest {
     }
 
     @Test
+    void surplusBytesAreForgottenUnlessTheyComeAgain() {
+        long memory = EndpointState.SURPLUS_MEMORY.toNanos();
+        assertThat(state.sendsSurplus(start)).isFalse();
+
+        state.recordSurplus(start);
+        state.recordSurplus(start + memory / 2);
+
+        assertThat(state.sendsSurplus(start + memory)).isTrue();
+        assertThat(state.sendsSurplus(start + memory / 2 + memory)).isFalse();
+    }
+
+    @Test
     void faultsThatComeAndGoAreToldOnceAMinute() {
         int told = 0;
         for (long now = start; now < start + 10 * EndpointState.FAULT_QUIET_NANOS; now += 1_000_000_000L) {

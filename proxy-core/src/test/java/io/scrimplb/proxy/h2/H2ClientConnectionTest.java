@@ -6,6 +6,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.exchange.ExchangeResources;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
@@ -14,7 +15,6 @@ import io.scrimplb.proxy.telemetry.ListenerCounters;
 import io.scrimplb.proxy.tls.CertificateTable;
 import io.scrimplb.proxy.transport.DetachedLoop;
 import io.scrimplb.proxy.transport.Loop;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
@@ -41,7 +41,7 @@ final class H2ClientConnectionTest {
                 CertificateTable.EMPTY,
                 LimitSpec.defaults(),
                 TimeoutSpec.defaults(),
-                TrustedNetworks.NONE);
+                ProxyTrust.NONE);
         ProxyContext context = new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO);
         connection = H2ClientConnection.priorKnowledge(
                 new H2Resources(new ExchangeResources(loop, context), MANY_LOOPS),

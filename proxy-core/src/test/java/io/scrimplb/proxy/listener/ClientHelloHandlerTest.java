@@ -7,6 +7,7 @@ import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
+import io.scrimplb.proxy.routing.ProxyTrust;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
@@ -18,7 +19,6 @@ import io.scrimplb.proxy.tls.Hellos;
 import io.scrimplb.proxy.transport.DetachedLoop;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.SocketApi;
-import io.scrimplb.proxy.transport.TrustedNetworks;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -36,7 +36,7 @@ final class ClientHelloHandlerTest {
                 BrokenCertificate.table(HOST, new OutOfMemoryError("in a test")),
                 LimitSpec.defaults(),
                 TimeoutSpec.defaults(),
-                TrustedNetworks.NONE);
+                ProxyTrust.NONE);
         ProxyContext context = new ProxyContext(() -> snapshot, AccessLog.OFF, 1, Duration.ZERO);
         ListenerHandle listener = new ListenerHandle("secure", new ListenerCounters("secure", 1));
         try (EventLoops loops = EventLoops.single(SocketApi.NIO)) {

@@ -79,10 +79,11 @@ class ConnectionReuseTest {
                                 Wire.ok("Content-Length: 0"))
                         .notReused(),
                 Case.passes(
-                        "a body with GET that the endpoint reads",
-                        "0.CL",
-                        Wire.get("Content-Length: 5") + "hello",
-                        Wire.getArrived("Content-Length: 5") + "hello"),
+                                "a body with GET that the endpoint reads",
+                                "0.CL",
+                                Wire.get("Content-Length: 5") + "hello",
+                                Wire.getArrived("Content-Length: 5", "Connection: close") + "hello")
+                        .notReused(),
                 early("an answer before the end of an upload", Wire.OK, CLOSING),
                 early(
                         "an error before the end of an upload",
@@ -112,6 +113,7 @@ class ConnectionReuseTest {
     void bytesThatNobodyAskedForEndAnIdleConnection() throws Exception {
         // Some servers send 408 on an idle connection, and an attacker can cause it on others. No client may get it
         // as a response.
+        PROXY.replaceEndpoint();
         PROXY.endpoint().begin(Script.OK);
         try (RawClient client = PROXY.client()) {
             client.send(Wire.GET);

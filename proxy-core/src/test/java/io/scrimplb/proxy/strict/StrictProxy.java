@@ -39,6 +39,8 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     private static final TimeoutSpec NO_TIMEOUTS = new TimeoutSpec(NEVER, NEVER, NEVER, NEVER, NEVER, NEVER);
     private static final String CANARY_REQUEST =
             "GET " + ScriptedEndpoint.CANARY + " HTTP/1.1\r\nHost: canary.test\r\nConnection: close\r\n\r\n";
+    private static final String CANARY_LINE = "GET " + ScriptedEndpoint.CANARY + " HTTP/1.1\r\n";
+    private static final String CLOSE = "Connection: close\r\n";
     private static final String CANARY_ARRIVED =
             Wire.arrived("GET " + ScriptedEndpoint.CANARY + " HTTP/1.1", "Host: canary.test");
     private static final String CANARY_SEEN = "HTTP/1.1 200 OK\r\nContent-Length: 6\r\nConnection: close\r\n\r\ncanary";
@@ -52,6 +54,7 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     private final Transport transport;
     private final ScriptedEndpoint endpoint = new ScriptedEndpoint();
     private @Nullable ProxyEngine server;
+    private int members;
 
     private StrictProxy(LimitSpec limits, TimeoutSpec timeouts, Transport transport) {
         this.limits = limits;
@@ -92,6 +95,9 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
 
     /** Plays a case and checks both sides. */
     void verify(Case played) throws IOException {
+        if (isEndpointDistrusted()) {
+            replaceEndpoint();
+        }
         endpoint.begin(played.script());
         try (RawClient client = client()) {
             for (int part = 0; part < played.sent().size(); part++) {
@@ -147,7 +153,8 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     void assertArrived(String name, Case.Arrived expected) {
         List<String> recorded = new ArrayList<>();
         for (String raw : endpoint.recorded()) {
-            recorded.add(withoutId(raw));
+            // A distrusted endpoint is asked to close, unless the canary was quicker than the surplus bytes.
+            recorded.add(withoutId(isEndpointDistrusted() ? raw.replace(CANARY_LINE + CLOSE, CANARY_LINE) : raw));
         }
         List<String> whole = new ArrayList<>();
         for (String connection : expected.connections()) {
@@ -218,11 +225,19 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
     }
 
     private void start() {
-        ProxyEngine made = ProxyEngine.create(
+        server = ProxyEngine.create(
                 ProxyOptions.defaults().withTransport(transport).withEventLoops(1));
-        server = made;
+        replaceEndpoint();
+    }
+
+    private boolean isEndpointDistrusted() {
+        return !server().sendingSurplus().isEmpty();
+    }
+
+    /** Offers the endpoint under a new name, so that the proxy forgets what an earlier case has done. */
+    void replaceEndpoint() {
         InetSocketAddress anyPort = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
-        EndpointSpec member = new EndpointSpec("member", endpoint.address(), 100, false);
+        EndpointSpec member = new EndpointSpec("member" + members++, endpoint.address(), 100, false);
         ProxySpec spec = new ProxySpec(
                 1,
                 List.of(new HttpListenerSpec(WEB, anyPort)),
@@ -231,7 +246,7 @@ final class StrictProxy implements BeforeAllCallback, AfterAllCallback, AutoClos
                 limits,
                 timeouts,
                 List.of());
-        assertThat(made.apply(spec)).isEmpty();
+        assertThat(server().apply(spec)).isEmpty();
     }
 
     @Override

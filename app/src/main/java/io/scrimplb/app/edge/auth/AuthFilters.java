@@ -74,7 +74,8 @@ public final class AuthFilters implements AutoCloseable {
                 spec.tls(),
                 spec.limits(),
                 spec.timeouts(),
-                spec.trustedProxies());
+                spec.trustedProxies(),
+                spec.identity());
     }
 
     private static Optional<AuthGuardSpec> guard(UpstreamSpec upstream) {

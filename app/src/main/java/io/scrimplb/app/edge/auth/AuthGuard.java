@@ -15,10 +15,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The first filter of an application. It is the one place that removes identity headers, session cookies and the passwords of other
+ * The first filter of an application. It is the one place that removes session cookies and the passwords of other
  * owners, and it gives logins the requests for their own paths. Later filters still see what the client has sent.
  *
- * @param forged removes the identity headers in every spelling, also from a trailer
+ * @param forged removes the {@link AuthGuardSpec#headers} in every spelling, also from a trailer
  * @param answering the logins of the application that have paths of their own
  */
 record AuthGuard(AuthGuardSpec spec, List<HeaderEdit> forged, List<Answering> answering) implements RequestFilter {

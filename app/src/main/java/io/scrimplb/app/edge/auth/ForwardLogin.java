@@ -17,7 +17,6 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
@@ -47,7 +46,6 @@ final class ForwardLogin implements Login {
 
     private final LoginConfig config;
     private final LoginConfig.Forward service;
-    private final List<String> identity;
     private final String upstream;
     private final String target;
     private final int maxInFlight;
@@ -65,9 +63,6 @@ final class ForwardLogin implements Login {
         this.maxInFlight = maxInFlight;
         this.config = config;
         this.service = service;
-        this.identity = config.headers().stream()
-                .map(name -> name.toLowerCase(Locale.ROOT))
-                .toList();
         URI url = URI.create(service.url().toASCIIString());
         this.target = (url.getRawPath().isEmpty() ? "/" : url.getRawPath())
                 + (url.getRawQuery() == null ? "" : "?" + url.getRawQuery());
@@ -94,7 +89,7 @@ final class ForwardLogin implements Login {
         var question = new Subrequest(
                 upstream,
                 target,
-                ForwardRequest.of(request, identity).headers(service.url().getRawAuthority()),
+                ForwardRequest.of(request).headers(service.url().getRawAuthority()),
                 addresses == null,
                 TIMEOUT,
                 MAX_BODY_BYTES);
@@ -129,7 +124,7 @@ final class ForwardLogin implements Login {
             return null;
         }
         // Not kept from the question, because the memory budget would not count that copy of the headers.
-        ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request), identity);
+        ForwardRequest asked = ForwardRequest.of(ParsedRequest.of(request));
         if (answer.status() == 401 && service.signIn().isPresent() && asked.opensPage()) {
             String back = URLEncoder.encode(asked.url(), StandardCharsets.ISO_8859_1);
             return new LocalReply(302, null, "", cookies, ByteBuffer.allocate(0))

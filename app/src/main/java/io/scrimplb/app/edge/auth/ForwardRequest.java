@@ -42,8 +42,7 @@ record ForwardRequest(String method, String scheme, String authority, String tar
     private static final Pattern HEALTH_CHECKER =
             Pattern.compile("(?i)GoogleHC/|kube-probe/|ELB-HealthChecker/|scrimp-health-check");
 
-    /** @param identity headers that the service sets. It must not get them from the client, except for the credentials */
-    static ForwardRequest of(ParsedRequest request, List<String> identity) {
+    static ForwardRequest of(ParsedRequest request) {
         RequestHead head = request.head();
         String port = head.text(head.hostEnd, head.authorityEnd);
         String target = head.text(head.pathStart, head.targetEnd);
@@ -54,7 +53,7 @@ record ForwardRequest(String method, String scheme, String authority, String tar
                 if (kept == null || !kept.isEmpty()) {
                     passed.add(kept == null ? header : new HttpHeader(header.name(), kept));
                 }
-            } else if (header.is(BasicCredentials.HEADER) || !isWithheld(header, identity)) {
+            } else if (!isWithheld(header)) {
                 passed.add(header);
             }
         }
@@ -74,15 +73,10 @@ record ForwardRequest(String method, String scheme, String authority, String tar
                 || kind == HeaderField.AUTHORIZATION;
     }
 
-    private static boolean isWithheld(HttpHeader header, List<String> identity) {
+    private static boolean isWithheld(HttpHeader header) {
         byte[] name = header.name().getBytes(StandardCharsets.ISO_8859_1);
         for (String start : WITHHELD) {
             if (HeaderField.isSpellingOf(name, 0, Math.min(name.length, start.length()), start)) {
-                return true;
-            }
-        }
-        for (String whole : identity) {
-            if (HeaderField.isSpellingOf(name, 0, name.length, whole)) {
                 return true;
             }
         }

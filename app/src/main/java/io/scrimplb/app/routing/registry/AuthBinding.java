@@ -8,7 +8,6 @@ import io.scrimplb.app.config.LoginMisfit;
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.BalancePolicy;
-import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.ConditionalSpec;
 import io.scrimplb.proxy.spec.EndpointProtocol;
 import io.scrimplb.proxy.spec.FilterSpec;
@@ -30,7 +29,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Gives each {@code auth} filter its owner and its login, and decides for each application which headers, cookies and passwords it must
+ * Gives each {@code auth} filter its owner and its login, and decides for each application which cookies and passwords it must
  * not get. Used for one spec.
  */
 final class AuthBinding {
@@ -169,20 +168,9 @@ final class AuthBinding {
                 .toList();
         Set<String> headers = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
         Set<String> cookies = new TreeSet<>();
-        if (AuthSpec.isAmong(upstream.filters())) {
-            // Some frameworks take these for the path, so an open path would lead to the others (CVE-2018-14773).
-            headers.addAll(List.of("X-Original-URL", "X-Rewrite-URL"));
-        }
-        if (rules.stream().anyMatch(auth -> auth.login().isEmpty())) {
-            headers.add(AuthSpec.USER_HEADER);
-        }
-        upstream.filters().stream()
-                .map(FilterSpec::unconditional)
-                .filter(ClientCertificateSpec.class::isInstance)
-                .forEach(certificates -> headers.addAll(certificates.replacedHeaders()));
         for (LoginConfig login : logins) {
             if (overlap(login.domains(), hosts(name)) || used.contains(login)) {
-                headers.addAll(login.headers());
+                headers.addAll(login.credentialHeaders());
             }
             if (login.kind() instanceof LoginConfig.Oidc) {
                 cookies.addAll(LoginConfig.OWN_COOKIES);

@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.config.LoginConfig;
 import io.scrimplb.app.config.SharedConfig;
+import io.scrimplb.proxy.spec.IdentitySpec;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.TimeoutSpec;
 import java.net.InetAddress;
@@ -64,6 +65,7 @@ public record RegistryPolicy(
      *
      * @param listenAddress address of all listeners, such as {@code 0.0.0.0}
      * @param trustedProxies networks in CIDR form whose forwarding headers are believed
+     * @param identityProxies networks in CIDR form whose identity headers are believed
      * @param tenantMaximum limit for the timeouts that tenants set for their applications
      * @param nameServer where the load balancer answers DNS queries, by UDP and TCP
      */
@@ -72,18 +74,38 @@ public record RegistryPolicy(
             LimitSpec limits,
             TimeoutSpec timeouts,
             List<String> trustedProxies,
+            List<String> identityProxies,
             Duration tenantMaximum,
             List<LoginConfig> logins,
             Optional<InetSocketAddress> nameServer) {
         public Forwarding {
             trustedProxies = List.copyOf(trustedProxies);
+            identityProxies = List.copyOf(identityProxies);
             logins = List.copyOf(logins);
+        }
+
+        /** The identity headers of all logins, and the proxies that may send identity headers. */
+        IdentitySpec identity() {
+            return new IdentitySpec(
+                    logins.stream()
+                            .flatMap(login -> login.identityHeaders().stream())
+                            .distinct()
+                            .toList(),
+                    identityProxies);
         }
 
         /** Tenants can only shorten timeouts. */
         public Forwarding(
                 InetAddress listenAddress, LimitSpec limits, TimeoutSpec timeouts, List<String> trustedProxies) {
-            this(listenAddress, limits, timeouts, trustedProxies, Duration.ZERO, List.of(), Optional.empty());
+            this(
+                    listenAddress,
+                    limits,
+                    timeouts,
+                    trustedProxies,
+                    List.of(),
+                    Duration.ZERO,
+                    List.of(),
+                    Optional.empty());
         }
     }
 }

@@ -311,6 +311,7 @@ final class RoutingTable {
                 spec.tls(),
                 spec.limits(),
                 spec.timeouts(),
-                spec.trustedProxies());
+                spec.trustedProxies(),
+                spec.identity());
     }
 }

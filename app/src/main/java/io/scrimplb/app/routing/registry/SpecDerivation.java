@@ -173,7 +173,8 @@ final class SpecDerivation {
                 new TlsSpec(certificates, assignment.passthroughs(), material.challenges(), tls.http2(), tls.http3()),
                 forwarding.limits(),
                 forwarding.timeouts(),
-                forwarding.trustedProxies());
+                forwarding.trustedProxies(),
+                forwarding.identity());
     }
 
     /** Of the filters for all applications, only those that keep networks out apply to the console. */

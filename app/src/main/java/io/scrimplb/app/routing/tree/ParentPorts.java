@@ -134,7 +134,8 @@ public final class ParentPorts {
                 tls,
                 spec.limits(),
                 spec.timeouts(),
-                spec.trustedProxies());
+                spec.trustedProxies(),
+                spec.identity());
     }
 
     private void listen(

@@ -48,6 +48,7 @@ final class ConfigMapper {
                 config.limits().toSpec(),
                 config.timeouts().toSpec(),
                 config.trustedProxies().stream().map(AddressRange::toString).toList(),
+                config.identityProxies().stream().map(AddressRange::toString).toList(),
                 config.timeouts().tenantMaximum(),
                 config.logins(),
                 config.dns().server().map(DnsConfig.Server::address));

@@ -75,6 +75,7 @@ final class LoadBalancerStatus implements Feature {
         listed = context::problems;
         context.addListener(reported);
         context.addCheck(problems::check);
+        context.addProblems(() -> EndpointProblems.surplus(proxy));
         context.addProblems(() -> listen.obstacles().isEmpty() || !usesDefaultPort()
                 ? List.of()
                 : List.of(new Problem("standard ports", listen.obstacles())));

@@ -154,6 +154,7 @@ final class AuthSite implements AutoCloseable {
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         config.trustedProxies().stream().map(Object::toString).toList(),
+                        config.identityProxies().stream().map(Object::toString).toList(),
                         Duration.ZERO,
                         config.logins(),
                         Optional.empty()),
@@ -217,9 +218,11 @@ final class AuthSite implements AutoCloseable {
                                                 .toList())
                                 .withOnly(upstream.filters()))
                         .toList(),
+                spec.tls(),
                 spec.limits(),
                 spec.timeouts(),
-                spec.trustedProxies())));
+                spec.trustedProxies(),
+                spec.identity())));
         return this;
     }
 

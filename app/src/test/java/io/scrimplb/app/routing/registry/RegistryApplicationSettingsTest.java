@@ -70,6 +70,7 @@ final class RegistryApplicationSettingsTest {
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of(),
+                        List.of(),
                         Duration.ofMinutes(10),
                         List.of(),
                         Optional.empty()),

@@ -41,6 +41,7 @@ final class RegistryUdpTest {
                         LimitSpec.defaults(),
                         TimeoutSpec.defaults(),
                         List.of(),
+                        List.of(),
                         Duration.ZERO,
                         List.of(),
                         nameServer),

@@ -1,0 +1,146 @@
+package io.scrimplb.proxy.http;
+
+import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.stream.Stream;
+
+/**
+ * The request headers that applications believe without proof: those that name the user, and those that replace the path of the request.
+ * A client must never supply them, whichever application it asks, because several routes may lead to the same program. Immutable.
+ *
+ * <p>Headers that carry their own proof, such as {@code Authorization} or a signed token, do not belong here.
+ */
+public final class IdentityHeaders {
+    /** Who has sent a request. */
+    public enum Sender {
+        /** May send none of the headers. */
+        CLIENT,
+
+        /**
+         * A parent in a tree of load balancers. It may send the well-known headers, because it has removed them from the client's request.
+         * It does not know the additional headers of this load balancer, and so passes on what the client has written there.
+         */
+        PARENT,
+
+        /** A proxy that the operator trusts for identity. It may send all of the headers. */
+        IDENTITY_PROXY
+    }
+
+    private static final List<String> USER = List.of(
+            "Remote-User",
+            "Remote-Groups",
+            "Remote-Email",
+            "Remote-Name",
+            "X-Remote-User",
+            "X-Remote-Group",
+            "X-Remote-Groups",
+            "X-Forwarded-User",
+            "X-Forwarded-Groups",
+            "X-Forwarded-Email",
+            "X-Forwarded-Preferred-Username",
+            "X-Auth-Request-User",
+            "X-Auth-Request-Groups",
+            "X-Auth-Request-Email",
+            "X-Auth-Request-Preferred-Username",
+            "X-Authenticated-User",
+            "X-Authentik-Username",
+            "X-Authentik-Groups",
+            "X-Authentik-Entitlements",
+            "X-Authentik-Email",
+            "X-Authentik-Name",
+            "X-Authentik-Uid",
+            "X-Webauth-User",
+            "X-Webauth-Email",
+            "X-Webauth-Name",
+            "X-Webauth-Fullname",
+            "X-Webauth-Groups",
+            "X-Webauth-Role",
+            "Cf-Access-Authenticated-User-Email",
+            "Tailscale-User-Login",
+            "Tailscale-User-Name",
+            "X-Amzn-Oidc-Identity",
+            "X-Goog-Authenticated-User-Email",
+            "X-Goog-Authenticated-User-Id",
+            "X-Ms-Client-Principal",
+            "X-Ms-Client-Principal-Id",
+            "X-Ms-Client-Principal-Name");
+
+    private static final List<String> CERTIFICATE = List.of(
+            ClientCertificateSpec.SUBJECT_HEADER,
+            ClientCertificateSpec.CERTIFICATE_HEADER,
+            ClientCertificateSpec.CHAIN_HEADER,
+            "Ssl-Client-Cert",
+            "Ssl-Client-Subject-Dn",
+            "Ssl-Client-Verify",
+            "X-Client-Cert",
+            "X-Forwarded-Client-Cert",
+            "X-Forwarded-Tls-Client-Cert",
+            "X-Forwarded-Tls-Client-Cert-Info",
+            "X-Ssl-Client-Cert",
+            "X-Ssl-Client-Dn",
+            "X-Ssl-Client-Verify");
+
+    /** Some frameworks route by these, so that an open path would lead to a protected one (CVE-2018-14773). */
+    private static final List<String> PATH = List.of(
+            "X-Original-URL",
+            "X-Original-URI",
+            "X-Original-Path",
+            "X-Rewrite-URL",
+            "X-Override-URL",
+            "X-Forwarded-URI",
+            "X-Forwarded-URL",
+            "X-Forwarded-Path",
+            "X-Replaced-Path",
+            "X-Envoy-Original-Path");
+
+    /** Only the well-known headers. */
+    public static final IdentityHeaders WELL_KNOWN = new IdentityHeaders(List.of());
+
+    /** @param text in lower case */
+    private record Name(String text, boolean wellKnown) {}
+
+    /** The names by their length. */
+    private final Name[][] names;
+
+    /** @param additional names of further identity headers */
+    public IdentityHeaders(List<String> additional) {
+        List<Name> all = Stream.concat(
+                        Stream.of(USER, CERTIFICATE, PATH)
+                                .flatMap(List::stream)
+                                .map(name -> new Name(name.toLowerCase(Locale.ROOT), true)),
+                        additional.stream().map(name -> new Name(name.toLowerCase(Locale.ROOT), false)))
+                .toList();
+        names = new Name[all.stream().mapToInt(name -> name.text.length()).max().orElseThrow() + 1][0];
+        for (Name name : all) {
+            int length = name.text.length();
+            names[length] = Arrays.copyOf(names[length], names[length].length + 1);
+            names[length][names[length].length - 1] = name;
+        }
+    }
+
+    /**
+     * Whether a header line must be removed. {@linkplain HeaderField#isSpellingOf Other spellings}, such as {@code Remote_User}, are removed
+     * for every sender, because a proxy in front may have overlooked them.
+     *
+     * @param start index of the first byte of the header's name
+     * @param end index after its last byte
+     */
+    boolean forbids(Sender sender, byte[] b, int start, int end) {
+        if (end - start >= names.length) {
+            return false;
+        }
+        boolean listed = false;
+        for (Name name : names[end - start]) {
+            if (HeaderField.isSpellingOf(b, start, end, name.text)) {
+                boolean entitled = sender == Sender.IDENTITY_PROXY || (sender == Sender.PARENT && name.wellKnown);
+                if (entitled && HeaderField.is(b, start, name.text)) {
+                    return false;
+                }
+                listed = true;
+            }
+        }
+        return listed;
+    }
+}

@@ -1,0 +1,17 @@
+package io.scrimplb.proxy.routing;
+
+import io.scrimplb.proxy.http.IdentityHeaders;
+import io.scrimplb.proxy.transport.TrustedNetworks;
+
+/**
+ * Which proxies in front are believed, and in what. Immutable.
+ *
+ * @param forwarding the proxies whose forwarding headers and PROXY headers count
+ * @param identity the proxies that may send the identity headers
+ * @param identityHeaders the headers that are removed from the requests of everybody else
+ */
+public record ProxyTrust(TrustedNetworks forwarding, TrustedNetworks identity, IdentityHeaders identityHeaders) {
+    /** Believes no proxy. */
+    public static final ProxyTrust NONE =
+            new ProxyTrust(TrustedNetworks.NONE, TrustedNetworks.NONE, IdentityHeaders.WELL_KNOWN);
+}

@@ -1,0 +1,118 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.channel.Channel;
+import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.nio.AbstractNioChannel;
+import io.netty.channel.unix.Socket;
+import io.netty.channel.unix.UnixChannel;
+import io.netty.util.UncheckedBooleanSupplier;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.ReadableByteChannel;
+
+/**
+ * Looks for input that has arrived on a connection, but that the event loop has not read yet. A connection must have none when it gets
+ * another request, because these bytes would be taken for the response. Each event loop has one instance, which only its thread uses.
+ */
+public final class UnreadInput {
+    /** Room for the largest TLS record, so that a TLS handler can decrypt what was found. */
+    private static final int BYTES = 18 * 1024 + 5;
+
+    private final ByteBuffer found = ByteBuffer.allocateDirect(BYTES);
+
+    /** A channel that is not a socket, and keeps its unread input itself. */
+    public interface Source {
+        /** Does for this channel what {@link UnreadInput#isAbsent} does for a socket. */
+        boolean hasNoUnreadInput();
+    }
+
+    UnreadInput() {}
+
+    /**
+     * Returns whether a connection is open and has no unread input. For a socket, this costs one system call, which does not block. Bytes
+     * that it finds are passed to the channel's handlers before the method returns.
+     */
+    public boolean isAbsent(Channel channel) {
+        if (channel instanceof Source source) {
+            return source.hasNoUnreadInput();
+        }
+        if (channel.config().getRecvByteBufAllocator() instanceof WatchedReads reads && reads.inProgress) {
+            return false;
+        }
+        int length = read(channel);
+        if (length > 0) {
+            ByteBuf bytes = channel.alloc().directBuffer(length);
+            channel.pipeline()
+                    .fireChannelRead(bytes.writeBytes(found.position(0).limit(length)))
+                    .fireChannelReadComplete();
+        }
+        return length == 0;
+    }
+
+    /** Returns the number of bytes that were read into {@link #found}, or -1 if the connection has ended. */
+    private int read(Channel channel) {
+        found.clear();
+        try {
+            if (channel instanceof UnixChannel unix) {
+                return ((Socket) unix.fd()).recv(found, 0, BYTES);
+            }
+            return ((ReadableByteChannel)
+                            ((AbstractNioChannel) channel).unsafe().ch())
+                    .read(found);
+        } catch (IOException reset) {
+            return -1;
+        }
+    }
+
+    /**
+     * Prepares a socket of io_uring, before its first read. There, the kernel moves input into a buffer some time before the event loop
+     * learns of it. An empty socket therefore proves nothing while a read is in progress.
+     */
+    static void watchReads(Channel socket) {
+        socket.config().setRecvByteBufAllocator(new WatchedReads(socket.config().getRecvByteBufAllocator()));
+    }
+
+    /** Netty asks for a buffer when a read begins, and reports the number of bytes when it has ended. */
+    private static final class WatchedReads implements RecvByteBufAllocator {
+        private final RecvByteBufAllocator buffers;
+        private boolean inProgress;
+
+        WatchedReads(RecvByteBufAllocator buffers) {
+            this.buffers = buffers;
+        }
+
+        @Override
+        @SuppressWarnings("deprecation") // The interface's own return type.
+        public Handle newHandle() {
+            return new WatchedHandle((ExtendedHandle) buffers.newHandle());
+        }
+
+        private final class WatchedHandle extends DelegatingHandle implements ExtendedHandle {
+            private final ExtendedHandle delegate;
+
+            WatchedHandle(ExtendedHandle delegate) {
+                super(delegate);
+                this.delegate = delegate;
+            }
+
+            @Override
+            public ByteBuf allocate(ByteBufAllocator allocator) {
+                inProgress = true;
+                return super.allocate(allocator);
+            }
+
+            @Override
+            public void lastBytesRead(int bytes) {
+                inProgress = false;
+                super.lastBytesRead(bytes);
+            }
+
+            @Override
+            public boolean continueReading(UncheckedBooleanSupplier maybeMoreData) {
+                return delegate.continueReading(maybeMoreData);
+            }
+        }
+    }
+}
