@@ -90,9 +90,7 @@ public final class ResponseRelay {
         progress.startResponse();
         facts.connectionLogin |= head.connectionLogin;
         EndpointStream from = exchange.endpoint();
-        // An endpoint that has not asked for an announced body may assume that none follows (RFC 9110, 10.1.1).
-        boolean bodyUnwanted = facts.expectsContinue && !progress.hasInterims();
-        answeredEarly = !request.done() || from == null || !from.isSent() || bodyUnwanted;
+        answeredEarly = !request.done() || from == null || !from.isSent();
         request.drop();
         exchange.client().responseHead(head, facts, framing, request.done());
         written();

@@ -147,15 +147,4 @@ class CleanConnectionTest {
         assertThat(client.response().text()).isEqualTo("ok");
         assertThat(connectionsForThreeRequests()).isEqualTo(1);
     }
-
-    @Test
-    void aBodyThatTheEndpointHasNotAskedForEndsTheConnection() throws IOException {
-        RawClient client = start();
-
-        client.send("POST /public HTTP/1.1\r\nHost: a.test\r\nExpect: 100-continue\r\nContent-Length: 4\r\n\r\nHEAD");
-
-        assertThat(client.response().text()).isEqualTo("/public");
-        await().until(() -> endpoint.open() == 0);
-        assertThat(connectionsForThreeRequests()).isEqualTo(1);
-    }
 }

@@ -140,7 +140,7 @@ class ContentLengthTest {
                         "GET with a body",
                         "0.CL, RFC 9110 9.3.1",
                         Wire.get("Content-Length: 5") + "hello",
-                        Wire.getArrived("Content-Length: 5") + "hello"),
+                        Wire.getArrived("Content-Length: 5", "Connection: close") + "hello").notReused(),
                 Case.passes(
                         "a body that looks like a request",
                         "CL.0, Kettle 2022",
@@ -152,8 +152,8 @@ class ContentLengthTest {
                         "CL.0, Kettle 2022",
                         Wire.head("OPTIONS / HTTP/1.1", "Host: a.test", "Content-Length: " + Wire.SMUGGLED.length())
                                 + Wire.SMUGGLED,
-                        Wire.arrived("OPTIONS / HTTP/1.1", "Host: a.test", "Content-Length: " + Wire.SMUGGLED.length())
-                                + Wire.SMUGGLED));
+                        Wire.arrived("OPTIONS / HTTP/1.1", "Host: a.test", "Content-Length: " + Wire.SMUGGLED.length(), "Connection: close")
+                                + Wire.SMUGGLED).notReused());
     }
 
     @ParameterizedTest(name = "{0}")
