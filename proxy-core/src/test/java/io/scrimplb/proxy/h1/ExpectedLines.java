@@ -173,7 +173,14 @@ final class ExpectedLines {
                         .anyMatch(line -> line.elements().contains("upgrade"))
                 && read.isHttp11()
                 && lines.get(0).value().matches("[/!#$%&'*+.^_`|~0-9A-Za-z-]+")
-                && !lines.get(0).value().matches("(?i)h2c?");
+                && !lines.get(0).value().matches("(?i)h2c?")
+                && !hasUnusualBody(read);
+    }
+
+    /** Such a request must end its connection, and so cannot switch protocols. */
+    private static boolean hasUnusualBody(Message read) {
+        return (read.framing() == Framing.CHUNKED || !read.body().isEmpty())
+                && !read.method().matches("POST|PUT|PATCH|QUERY|PROPFIND|PROPPATCH|REPORT|SEARCH|LOCK");
     }
 
     /** The lines with this name that Connection does not remove. */
