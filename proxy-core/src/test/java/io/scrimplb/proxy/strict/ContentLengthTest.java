@@ -137,10 +137,11 @@ class ContentLengthTest {
                         Wire.get("Content-Length: 0"),
                         Wire.getArrived("Content-Length: 0")),
                 Case.passes(
-                        "GET with a body",
-                        "0.CL, RFC 9110 9.3.1",
-                        Wire.get("Content-Length: 5") + "hello",
-                        Wire.getArrived("Content-Length: 5", "Connection: close") + "hello").notReused(),
+                                "GET with a body",
+                                "0.CL, RFC 9110 9.3.1",
+                                Wire.get("Content-Length: 5") + "hello",
+                                Wire.getArrived("Content-Length: 5", "Connection: close") + "hello")
+                        .notReused(),
                 Case.passes(
                         "a body that looks like a request",
                         "CL.0, Kettle 2022",
@@ -148,12 +149,20 @@ class ContentLengthTest {
                         Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: " + Wire.SMUGGLED.length())
                                 + Wire.SMUGGLED),
                 Case.passes(
-                        "OPTIONS with a body that looks like a request",
-                        "CL.0, Kettle 2022",
-                        Wire.head("OPTIONS / HTTP/1.1", "Host: a.test", "Content-Length: " + Wire.SMUGGLED.length())
-                                + Wire.SMUGGLED,
-                        Wire.arrived("OPTIONS / HTTP/1.1", "Host: a.test", "Content-Length: " + Wire.SMUGGLED.length(), "Connection: close")
-                                + Wire.SMUGGLED).notReused());
+                                "OPTIONS with a body that looks like a request",
+                                "CL.0, Kettle 2022",
+                                Wire.head(
+                                                "OPTIONS / HTTP/1.1",
+                                                "Host: a.test",
+                                                "Content-Length: " + Wire.SMUGGLED.length())
+                                        + Wire.SMUGGLED,
+                                Wire.arrived(
+                                                "OPTIONS / HTTP/1.1",
+                                                "Host: a.test",
+                                                "Content-Length: " + Wire.SMUGGLED.length(),
+                                                "Connection: close")
+                                        + Wire.SMUGGLED)
+                        .notReused());
     }
 
     @ParameterizedTest(name = "{0}")

@@ -114,10 +114,11 @@ class ExpectationTest {
                         Wire.get("Expect: 100-continue", "Content-Length: 0"),
                         Wire.getArrived("Content-Length: 0")),
                 Case.passes(
-                        "GET with continue and a body",
-                        "0.CL by Expect, Kettle 2025",
-                        Wire.get("Expect: 100-continue", BODY) + "hello",
-                        Wire.getArrived(BODY, "Expect: 100-continue", "Connection: close") + "hello").notReused(),
+                                "GET with continue and a body",
+                                "0.CL by Expect, Kettle 2025",
+                                Wire.get("Expect: 100-continue", BODY) + "hello",
+                                Wire.getArrived(BODY, "Expect: 100-continue", "Connection: close") + "hello")
+                        .notReused(),
                 Case.passes(
                         "continue with chunks",
                         "RFC 9110 10.1.1",
