@@ -17,7 +17,6 @@ import io.scrimplb.proxy.spec.LocalContent;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +31,9 @@ final class DestinationCheck {
 
     /** Segments of the longest prefix under which a sibling is looked for. Each costs a look-up for every reading of a destination. */
     private static final int MAX_PREFIX_SEGMENTS = 8;
+
+    private static final HeaderEdit NO_SUBSTITUTE =
+            HeaderEdit.set(LocalContent.FILE_HEADER, LocalContent.NO_SUBSTITUTE);
 
     private final Route route;
     private final RouteTable routes;
@@ -51,7 +53,19 @@ final class DestinationCheck {
         add(protectionOf(path, request));
         if (route.substitutes().stream().anyMatch(name -> isProtectedSubstitute(name, path, request))) {
             filters.add(new FileQuestion());
+        } else if (route.upstream().endpoints().isEmpty() && hostHasProtection(request.head())) {
+            // The request may wait for an endpoint, whose substitutes are not known yet.
+            request.editRequest(NO_SUBSTITUTE);
         }
+    }
+
+    private boolean hostHasProtection(RequestHead head) {
+        return routes.list(head.text(head.hostStart, head.hostEnd)).stream()
+                .map(RouteTable.ListedRoute::route)
+                .anyMatch(other -> other.filters() != null
+                        && (isOwn(other)
+                                ? other.filters().protectsSomePaths()
+                                : other.filters().decidesAccess()));
     }
 
     /** Returns null, and allocates nothing, if the request cannot reach a protected destination by another path. */
@@ -59,10 +73,11 @@ final class DestinationCheck {
             Route route, RouteTable routes, ParsedRequest request, @Nullable RewrittenTarget target) {
         FilterChain own = route.filters();
         String rewritten = target == null ? null : target.path();
-        boolean hasSubstitutes = !route.substitutes().isEmpty();
+        boolean mayHaveSubstitutes =
+                !route.substitutes().isEmpty() || route.upstream().endpoints().isEmpty();
         RequestHead head = request.head();
-        boolean needed = own != null && own.protectsSomePaths() && (hasSubstitutes || own.rewritesPaths());
-        if (!needed && !((hasSubstitutes || rewritten != null) && routes.isDivided(head))) {
+        boolean needed = own != null && own.protectsSomePaths() && (mayHaveSubstitutes || own.rewritesPaths());
+        if (!needed && !((mayHaveSubstitutes || rewritten != null) && routes.isDivided(head))) {
             return null;
         }
         return new DestinationCheck(
@@ -125,12 +140,13 @@ final class DestinationCheck {
         return siblings;
     }
 
-    /** The program of an application without endpoints is not known. It counts if it closes a part of this application's site. */
+    /** While either application has no endpoint, its program is not known. The other one then counts if it closes a part of this one's site. */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {
             return false;
         }
         return other.upstream().endpoints().isEmpty()
+                        || route.upstream().endpoints().isEmpty()
                 ? isOwn(ofSite)
                 : other.upstream().sharesProgramWith(route.upstream());
     }
@@ -175,9 +191,10 @@ final class DestinationCheck {
             String file = HttpHeader.first(answer.headers(), LocalContent.FILE_HEADER)
                     .filter(named -> named.startsWith("/"))
                     .orElse(null);
-            request.editRequest(HeaderEdit.set(
-                    LocalContent.FILE_HEADER, Objects.requireNonNullElse(file, LocalContent.NO_SUBSTITUTE)));
-            if (file != null) {
+            if (file == null) {
+                request.editRequest(NO_SUBSTITUTE);
+            } else {
+                request.editRequest(HeaderEdit.set(LocalContent.FILE_HEADER, file));
                 add(protectionOf(RequestPath.of(file), request));
             }
             return null;

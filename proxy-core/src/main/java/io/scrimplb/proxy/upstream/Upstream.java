@@ -101,13 +101,7 @@ public record Upstream(
      * time, and has passed only the filters of that time.
      */
     public boolean takesOverFrom(Upstream earlier) {
-        if (!connection.equals(earlier.connection)) {
-            return false;
-        }
-        return filters == null
-                || (!filters.protectsMoreThan(earlier.filters)
-                        && (!filters.protectsSomePaths()
-                                || earlier.substitutes().containsAll(substitutes())));
+        return connection.equals(earlier.connection) && (filters == null || !filters.protectsMoreThan(earlier.filters));
     }
 
     /** The {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes substitutes} of all endpoints. */

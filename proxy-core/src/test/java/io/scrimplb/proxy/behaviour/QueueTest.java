@@ -192,6 +192,21 @@ final class QueueTest {
     }
 
     @Test
+    void aRequestThatHasWaitedMayNotBeAnsweredByAFallbackThatNobodyHasChecked() throws Exception {
+        FilterSpec closed = ConditionTest.when("suffixes=.php", new AllowSpec(List.of("192.0.2.0/24")));
+        HttpEndpoint files = proxy.with(HttpEndpoint.start(exchange ->
+                exchange.send(200, exchange.head().all("Scrimp-File").toString())));
+        proxy.start(
+                SpecBuilder.webTo().queue(new QueueSpec(NO_LIMIT, 10, NEVER)).filters(closed));
+        RawClient client = sent("/missing");
+        awaitActive(1);
+
+        proxy.swap(SpecBuilder.webTo(files.address()).filters(closed));
+
+        assertThat(client.response("POST").text()).isEqualTo("[none]");
+    }
+
+    @Test
     void aRequestThatHasWaitedIsServedIfTheSamePathsAreClosed() throws Exception {
         Condition admin =
                 new Condition(List.of(), List.of("/admin"), List.of(), List.of(), List.of(), List.of(), Map.of());
