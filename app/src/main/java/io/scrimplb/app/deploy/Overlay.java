@@ -3,6 +3,7 @@ package io.scrimplb.app.deploy;
 import io.scrimplb.app.config.ApplicationConfig;
 import io.scrimplb.app.config.SleepConfig;
 import io.scrimplb.membership.Application;
+import io.scrimplb.membership.ApplicationOptions;
 import io.scrimplb.membership.NamedEndpoint;
 import java.util.ArrayList;
 import java.util.List;
@@ -103,13 +104,18 @@ public final class Overlay {
         to.hidden().addAll(extra.hidden());
     }
 
-    /** The address of a stopped container may soon belong to another one, so only a port of this machine stays. */
+    /**
+     * The address of a stopped container may soon belong to another one, so only a port of this machine stays. The announced options stay
+     * too: they name the index files and the fallback, whose protection also applies to the requests that wait.
+     */
     private static ApplicationConfig stopped(ApplicationConfig endpoint) {
         boolean ownPort = endpoint.endpoint().isEmpty() && endpoint.applicationPort() != Application.NO_PORT;
-        return endpoint.at(
-                ownPort ? endpoint.applicationPort() : UNUSED_PORT,
-                Optional.empty(),
-                Optional.of(NamedEndpoint.of(Application.STOPPED, null)));
+        ApplicationOptions announced = endpoint.toApplication().options();
+        return endpoint.as(endpoint.version(), endpoint.weight(), announced)
+                .at(
+                        ownPort ? endpoint.applicationPort() : UNUSED_PORT,
+                        Optional.empty(),
+                        Optional.of(NamedEndpoint.of(Application.STOPPED, null)));
     }
 
     @Override

@@ -2,12 +2,16 @@ package io.scrimplb.app.deploy;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.app.config.AllowedDirs;
 import io.scrimplb.app.config.ApplicationConfig;
+import io.scrimplb.app.config.LocalTarget;
 import io.scrimplb.app.config.SleepConfig;
 import io.scrimplb.app.process.Problem;
 import io.scrimplb.membership.Application;
 import io.scrimplb.membership.HoldMode;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
@@ -35,6 +39,26 @@ class SleepTest {
 
         assertAwake();
         assertThat(host.commands).containsExactly("stop", "start");
+    }
+
+    /** Otherwise the request that wakes it would reach the fallback without the filters that protect that file. */
+    @Test
+    void aSleepingDirectoryStillAnnouncesItsIndexFilesAndFallback() {
+        LocalTarget files = new LocalTarget.Directory(
+                Path.of("/srv/blog"),
+                List.of("index.php"),
+                Optional.of("/index.php"),
+                false,
+                Optional.empty(),
+                AllowedDirs.ANY);
+        host = new SimulatedHost(Optional.empty());
+        host.running = false;
+        host.define(BLOG.at(Application.NO_PORT, Optional.of(files), Optional.empty()));
+
+        host.pass(IDLE);
+
+        assertAsleep();
+        assertThat(host.announced().get(0).options().content()).isEqualTo(files.content());
     }
 
     @Test
