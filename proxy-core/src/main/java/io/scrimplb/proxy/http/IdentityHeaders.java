@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.http;
 
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -82,8 +83,12 @@ public final class IdentityHeaders {
             "X-Ssl-Client-Dn",
             "X-Ssl-Client-Verify");
 
-    /** Some frameworks route by these, so that an open path would lead to a protected one (CVE-2018-14773). */
+    /**
+     * Some frameworks route by these, so that an open path would lead to a protected one (CVE-2018-14773). The first one is how the proxy
+     * talks to a file server.
+     */
     private static final List<String> PATH = List.of(
+            LocalContent.FILE_HEADER,
             "X-Original-URL",
             "X-Original-URI",
             "X-Original-Path",

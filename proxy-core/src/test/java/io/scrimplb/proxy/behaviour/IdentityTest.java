@@ -57,6 +57,16 @@ class IdentityTest {
         assertThat(client.get("a.test", "/", CLAIMS).text()).doesNotContain("anna", "forged", "Staff");
     }
 
+    /** A file server obeys this header, so a client could make it answer 503, and have it ejected. */
+    @Test
+    void aClientDoesNotSpeakToTheFileServerInTheNameOfTheProxy() throws IOException {
+        RawClient client = start(SpecBuilder.webTo(echo.address()));
+
+        assertThat(client.get("a.test", "/", "Scrimp-File: /forged").text())
+                .contains("a.test")
+                .doesNotContain("forged");
+    }
+
     @Test
     void aProxyThatIsTrustedForIdentitySuppliesItInTheRightSpelling() throws IOException {
         RawClient front = start(SpecBuilder.webTo(echo.address()), "127.0.0.1");
