@@ -66,7 +66,6 @@ public record ApplicationOptions(
      * @param substitutes the names of the index files, and the path of the fallback; at most {@link #MAX_SUBSTITUTES}
      */
     public record Content(String id, List<String> substitutes) {
-        /** Each may cost a load balancer one more evaluation of the filters for a request. */
         public static final int MAX_SUBSTITUTES = 32;
 
         public Content {

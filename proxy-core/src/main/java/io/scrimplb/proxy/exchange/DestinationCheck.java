@@ -32,6 +32,12 @@ final class DestinationCheck {
     /** Segments of the longest prefix under which a sibling is looked for. Each costs a look-up for every reading of a destination. */
     private static final int MAX_PREFIX_SEGMENTS = 8;
 
+    /**
+     * Number of index files and fallbacks for which the filters are evaluated in advance, in order to save a {@link FileQuestion}. With
+     * more, the endpoint is always asked, because a tenant can announce thousands.
+     */
+    private static final int MAX_PREDICTED_SUBSTITUTES = 4;
+
     private static final HeaderEdit NO_SUBSTITUTE =
             HeaderEdit.set(LocalContent.FILE_HEADER, LocalContent.NO_SUBSTITUTE);
 
@@ -51,7 +57,8 @@ final class DestinationCheck {
         this.routes = routes;
         this.forwarded = path.text();
         add(protectionOf(path, request));
-        if (route.substitutes().stream().anyMatch(name -> isProtectedSubstitute(name, path, request))) {
+        if (route.substitutes().size() > MAX_PREDICTED_SUBSTITUTES
+                || route.substitutes().stream().anyMatch(name -> isProtectedSubstitute(name, path, request))) {
             filters.add(new FileQuestion());
         } else if (route.upstream().endpoints().isEmpty() && hostHasProtection(request.head())) {
             // The request may wait for an endpoint, whose substitutes are not known yet.
@@ -60,9 +67,9 @@ final class DestinationCheck {
     }
 
     private boolean hostHasProtection(RequestHead head) {
-        return routes.list(head.text(head.hostStart, head.hostEnd)).stream()
-                .map(RouteTable.ListedRoute::route)
-                .anyMatch(other -> other.filters() != null
+        return routes.anyRoute(
+                head,
+                other -> other.filters() != null
                         && (isOwn(other)
                                 ? other.filters().protectsSomePaths()
                                 : other.filters().decidesAccess()));

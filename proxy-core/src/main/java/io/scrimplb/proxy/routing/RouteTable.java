@@ -1,6 +1,5 @@
 package io.scrimplb.proxy.routing;
 
-import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import java.nio.charset.StandardCharsets;
@@ -15,6 +14,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -192,10 +192,20 @@ public final class RouteTable {
      */
     public boolean needsClientCertificate(String host) {
         byte[] name = host.getBytes(StandardCharsets.US_ASCII);
-        for (PathIndex paths : fitting(name, 0, name.length)) {
+        return anyRoute(
+                fitting(name, 0, name.length),
+                route -> route.filters() != null && route.filters().needsClientCertificate(host));
+    }
+
+    /** Whether a route that can get requests for the host of a request passes a test. */
+    public boolean anyRoute(RequestHead head, Predicate<Route> test) {
+        return anyRoute(fitting(head.bytes, head.hostStart, head.hostEnd - head.hostStart), test);
+    }
+
+    private static boolean anyRoute(List<PathIndex> closestFirst, Predicate<Route> test) {
+        for (PathIndex paths : closestFirst) {
             for (Route route : paths.routes()) {
-                FilterChain filters = route.filters();
-                if (filters != null && filters.needsClientCertificate(host)) {
+                if (test.test(route)) {
                     return true;
                 }
             }

@@ -9,6 +9,7 @@ import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import io.scrimplb.proxy.partners.RawResponse;
+import io.scrimplb.proxy.spec.AdminState;
 import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.BalancePolicy;
 import io.scrimplb.proxy.spec.Condition;
@@ -17,6 +18,7 @@ import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
+import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -26,7 +28,9 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -253,6 +257,33 @@ class ProtectedPathsTest {
                 .route("*", "/admin", "admin"));
 
         assertThat(outcome("/old/admin")).isEqualTo("403");
+    }
+
+    /** A tenant chooses these names, and evaluating the filters for each of them would keep the event loop busy. */
+    @ParameterizedTest
+    @CsvSource({"4, 1", "5, 2", "1000, 2"})
+    void withManyIndexFilesTheEndpointIsAskedWhichOneAnswers(int names, int requests) throws IOException {
+        List<String> indexFiles =
+                IntStream.range(0, names).mapToObj(i -> "index" + i).toList();
+        EndpointSpec files = new EndpointSpec(
+                "web",
+                endpoint.address(),
+                100,
+                false,
+                false,
+                AdminState.ENABLED,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                "",
+                Optional.of(new LocalContent("site", indexFiles)));
+        proxy.start(SpecBuilder.web()
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(files))
+                        .with(protection("when paths=/admin")))
+                .route("*", "/", "app"));
+
+        assertThat(outcome("/docs/")).isEqualTo("/docs/");
+        assertThat(received).filteredOn("/docs/"::equals).hasSize(requests);
     }
 
     @Test
