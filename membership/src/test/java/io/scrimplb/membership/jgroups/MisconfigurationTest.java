@@ -136,7 +136,9 @@ class MisconfigurationTest extends ClusterTest {
         assertThat(List.of(secured, plain, next, named)).allMatch(lb -> lb.members() == 1);
     }
 
+    /** Needs a quiet machine, because a load balancer does found a cluster if no seed has answered within five seconds. */
     @Test
+    @Tag(Part.TIMING)
     void loadBalancerFoundsNoSecondClusterIfItCannotJoinTheFirst() throws Exception {
         Node first = start(spec(Role.LOAD_BALANCER, "first"), Credentials.of(secret, null));
         TestSeeds named = new TestSeeds();
