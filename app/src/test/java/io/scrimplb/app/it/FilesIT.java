@@ -30,6 +30,7 @@ import io.scrimplb.testing.Prerequisite;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.net.StandardProtocolFamily;
 import java.net.UnixDomainSocketAddress;
@@ -54,7 +55,8 @@ import org.junit.jupiter.api.io.TempDir;
 /** Directories and Unix sockets, on a backend and on a load balancer. */
 class FilesIT {
 
-    private static final int SLOW_DOWNLOADS = 1_000;
+    /** Each keeps up to 180 KB in the load balancer's sockets, of which 128m allows 56 MB. */
+    private static final int SLOW_DOWNLOADS = 250;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -146,7 +148,7 @@ class FilesIT {
 
     @Test
     @Tag(Part.FLOODS)
-    void aLoadBalancerServesItsOwnFilesToAThousandSlowClientsWithin128m() throws Exception {
+    void aLoadBalancerServesItsOwnFilesToManyPausedClientsWithin128m() throws Exception {
         int size = 4 << 20;
         files.write("big.png", "x".repeat(size));
         Path socket = answerAt(directory.resolve("api.sock"));
@@ -196,7 +198,7 @@ class FilesIT {
         assertThat(StalledClientsIT.metric(balancer, "scrimp_buffer_memory_bytes "))
                 .as("what waits for them")
                 .isGreaterThan(SLOW_DOWNLOADS * 1024);
-        Figures.tell("with 1,000 slow downloads", memory.mostKiB() / 1024 + " MB resident");
+        Figures.tell("with " + SLOW_DOWNLOADS + " paused downloads", memory.mostKiB() / 1024 + " MB resident");
     }
 
     /** Each reads the beginning of its response, and then nothing. */
@@ -218,7 +220,9 @@ class FilesIT {
         for (int i = 0; i < SLOW_DOWNLOADS; i++) {
             Download download = new Download();
             clients.handler(download)
-                    .connect(InetAddress.getLoopbackAddress(), port)
+                    .connect(
+                            new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
+                            new InetSocketAddress("127.0.1." + (1 + i), 0))
                     .sync();
             assertThat(download.beginning)
                     .as("download %d", i)

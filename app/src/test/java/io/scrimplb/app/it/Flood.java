@@ -44,6 +44,17 @@ enum Flood {
         return text.getBytes(ISO_8859_1);
     }
 
+    /** An HTTP/2 connection that asks for /large so many times, and gives the responses no window. */
+    static byte[] largeResponsesWithoutWindow(int requests) {
+        StringBuilder text =
+                new StringBuilder(Frames.PREFACE).append(Frames.frame(Frames.SETTINGS, 0, 0, "\0\4\0\0\0\0"));
+        for (int i = 0; i < requests; i++) {
+            text.append(Frames.frame(
+                    Frames.HEADERS, Frames.END_HEADERS | Frames.END_STREAM, 2 * i + 1, "\202\206\4\6/large\1\1a"));
+        }
+        return text.toString().getBytes(ISO_8859_1);
+    }
+
     /** HTTP/2 by hand (RFC 9113, RFC 7541). */
     private static final class Frames {
         private static final int DATA = 0;
@@ -51,6 +62,7 @@ enum Flood {
         private static final int RST_STREAM = 3;
         private static final int SETTINGS = 4;
         private static final int CONTINUATION = 9;
+        private static final int END_STREAM = 1;
         private static final int END_HEADERS = 4;
         private static final String PREFACE = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(SETTINGS, 0, 0, "");
 

@@ -103,7 +103,10 @@ class StalledClientsIT {
                 .handler(new Stalling());
 
         for (int i = 0; i < MANY; i++) {
-            stalling.connect(InetAddress.getLoopbackAddress(), port).sync();
+            // Each from its own address, because one client would exceed its share before the buffers become scarce.
+            InetSocketAddress from = new InetSocketAddress("127.0." + (1 + i / 250) + "." + (1 + i % 250), 0);
+            stalling.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), from)
+                    .sync();
             if (i % 10 == 0) {
                 assertServed(i + 1);
             }

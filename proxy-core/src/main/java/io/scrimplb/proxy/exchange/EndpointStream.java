@@ -57,6 +57,11 @@ public interface EndpointStream {
     /** Bytes of memory that are taken by what waits for the endpoint, or has come from it and waits. */
     long heldBytes();
 
+    /** The connection to the endpoint if it carries nothing but this stream; else null. */
+    default @Nullable Channel ownChannel() {
+        return null;
+    }
+
     /** Bytes of heap that count for this stream beyond a socket. */
     default long codecBytes() {
         return 0;

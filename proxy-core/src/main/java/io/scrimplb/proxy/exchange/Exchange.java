@@ -2,6 +2,7 @@ package io.scrimplb.proxy.exchange;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.Responder;
@@ -21,6 +22,7 @@ import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -183,7 +185,9 @@ public final class Exchange {
             return;
         }
         try {
-            if (request.forward(in, to, client().alloc(), now())) {
+            long before = request.dataBytes();
+            request.forward(in, to, client().alloc(), now());
+            if (request.dataBytes() > before || request.done()) {
                 progress.advanced(now());
             }
             charge();
@@ -288,6 +292,14 @@ public final class Exchange {
     public long heldBytes() {
         EndpointStream to = endpoint;
         return to == null ? 0 : to.heldBytes();
+    }
+
+    /** Calls {@code action} for the connection to the endpoint, if the exchange has one for itself. */
+    public void forEachEndpoint(Consumer<Channel> action) {
+        Channel own = endpoint == null ? null : endpoint.ownChannel();
+        if (own != null) {
+            action.accept(own);
+        }
     }
 
     /** Bytes of heap that the exchange takes, with its connection to an endpoint. */

@@ -70,7 +70,8 @@ final class ExchangeProgress {
         if (!responseStarted && interims > MAX_INTERIMS) {
             return LocalReply.BAD_RESPONSE;
         }
-        long still = watch.still(client.pendingMark(), nowNanos);
+        // What the client reads of other responses is no progress of an upload.
+        long still = watch.still(responseStarted || request.done() ? client.pendingMark() : 0, nowNanos);
         boolean clientReads = responseStarted && !client.isWritable();
         if (!clientReads) {
             unread.restart(nowNanos);
@@ -91,7 +92,7 @@ final class ExchangeProgress {
         boolean awaitsContinue = expectsContinue && !hasInterims() && !request.moreSent();
         boolean clientSends = !awaitsContinue && endpoint.isWritable();
         // gRPC calls can be silent for long. They have no length, and go to applications with HTTP/2.
-        if (isTooSlow(clientSends && !request.unframed(), client.bytesIn(), deadlines, nowNanos)) {
+        if (isTooSlow(clientSends && !request.unframed(), request.dataBytes(), deadlines, nowNanos)) {
             return LocalReply.CLIENT_TIMEOUT;
         }
         if (!clientSends) {

@@ -114,14 +114,10 @@ public final class OutgoingRequest {
         endpoint.flush();
     }
 
-    /**
-     * Forwards more of the body. The caller flushes.
-     *
-     * @return whether anything was forwarded
-     */
-    boolean forward(ByteBuf in, EndpointStream endpoint, ByteBufAllocator allocator, long nowNanos)
+    /** Forwards more of the body. The caller flushes. */
+    void forward(ByteBuf in, EndpointStream endpoint, ByteBufAllocator allocator, long nowNanos)
             throws MalformedBodyException {
-        return forward(take(in, allocator), endpoint, nowNanos);
+        forward(take(in, allocator), endpoint, nowNanos);
     }
 
     /**
@@ -133,13 +129,13 @@ public final class OutgoingRequest {
         forward(body.end(trailers, allocator), endpoint, nowNanos);
     }
 
-    private boolean forward(@Nullable ByteBuf part, EndpointStream endpoint, long nowNanos) {
+    private void forward(@Nullable ByteBuf part, EndpointStream endpoint, long nowNanos) {
         boolean done = body.done();
         if (done) {
             endNanos = nowNanos;
         }
         if (part == null && !done) {
-            return false;
+            return;
         }
         moreSent = true;
         boolean last = done && body.trailers().length == 0;
@@ -150,7 +146,6 @@ public final class OutgoingRequest {
         if (done && (part == null || !last)) {
             endpoint.bodyEnd(body.trailers());
         }
-        return true;
     }
 
     private void keep(ByteBuf part) {
@@ -186,6 +181,11 @@ public final class OutgoingRequest {
     /** Trailer lines of a complete body that is forwarded as data; else empty. */
     public byte[] trailers() {
         return body.trailers();
+    }
+
+    /** Bytes of the body's data that have been read from the client. Framing, padding and chunk extensions do not count. */
+    long dataBytes() {
+        return body.minimumSize() - body.remaining();
     }
 
     /** Whether the whole request has been read from the client. */

@@ -26,6 +26,7 @@ import io.scrimplb.proxy.transport.SweepableHandler;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -43,6 +44,9 @@ public final class H1ClientConnection extends SweepableHandler {
 
     /** Part of the budget for buffers that may wait after the client has ended its output. The buffer needs as much again to grow. */
     private static final int HALF_CLOSED_PART = 4;
+
+    /** A connection that has sent no more than this is closed without asking the kernel whether it has left. */
+    private static final int SHORT_OUTPUT_BYTES = 16 * 1024;
 
     private enum Phase {
         /** Waiting for a request head, or reading one. */
@@ -356,7 +360,7 @@ public final class H1ClientConnection extends SweepableHandler {
         stream.flush();
         input.drop();
         boolean more = linger && !inputEnded;
-        if (!more && SendBuffer.isSent(channel)) {
+        if (!more && SendBuffer.isSent(channel) && !waitsInKernel(channel)) {
             phase = Phase.GONE;
             if (encrypted) {
                 channel.close();
@@ -367,6 +371,10 @@ public final class H1ClientConnection extends SweepableHandler {
             leave();
             LingeringClose.of(h1.loop, channel, more, stallNanos);
         }
+    }
+
+    private boolean waitsInKernel(Channel channel) {
+        return stream.bytesOut() > SHORT_OUTPUT_BYTES && LingeringClose.waitsInKernel(channel);
     }
 
     /** Leaves the channel to another handler and returns the bytes that wait. */
@@ -450,6 +458,13 @@ public final class H1ClientConnection extends SweepableHandler {
         Channel channel = context().channel();
         long atEndpoint = current == null ? 0 : current.heldBytes();
         return input.capacity() + HeldInput.of(channel) + atEndpoint + LingeringClose.pendingBytes(channel);
+    }
+
+    @Override
+    public void forEachEndpoint(Consumer<Channel> action) {
+        if (exchange != null) {
+            exchange.forEachEndpoint(action);
+        }
     }
 
     @Override

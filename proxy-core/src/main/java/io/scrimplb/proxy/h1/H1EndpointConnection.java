@@ -23,6 +23,7 @@ import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.LingeringClose;
+import io.scrimplb.proxy.transport.ReceiveWindow;
 import io.scrimplb.proxy.transport.SplicedBody;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import io.scrimplb.proxy.upstream.PendingConnection;
@@ -64,6 +65,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     /** Whether reading or writing failed. */
     private boolean lost;
 
+    private @Nullable ReceiveWindow window;
     private boolean closing;
     private long idleSinceNanos;
 
@@ -128,6 +130,21 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     }
 
     @Override
+    public boolean isWide() {
+        return window != null && window.isWide();
+    }
+
+    @Override
+    public boolean narrow() {
+        return window != null && channel != null && window.narrow(channel);
+    }
+
+    @Override
+    public @Nullable Channel ownChannel() {
+        return channel;
+    }
+
+    @Override
     public HostSilence hostSilence() {
         Channel open = channel;
         return open == null ? HostSilence.SHORT : HostSilence.of(open);
@@ -142,7 +159,10 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void abandon() {
         exchange = null;
-        close();
+        closing = true;
+        if (channel != null) {
+            LingeringClose.abandon(channel);
+        }
     }
 
     @Override
@@ -172,6 +192,9 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void release(boolean reusable) {
         setReading(true);
+        if (window != null) {
+            window.restart();
+        }
         finished = reusable;
         if (!reusable) {
             close();
@@ -269,6 +292,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     @Override
     public void handlerAdded(ChannelHandlerContext ctx) {
         channel = ctx.channel();
+        window = ReceiveWindow.of(ctx.channel());
         output.begin(ctx.channel());
         h1.loop.share(ctx.channel());
     }

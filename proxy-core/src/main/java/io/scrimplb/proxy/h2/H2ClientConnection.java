@@ -18,6 +18,7 @@ import io.scrimplb.proxy.transport.SendBuffer;
 import io.scrimplb.proxy.transport.TightAllocator;
 import java.net.InetAddress;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,6 +54,9 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
 
     /** Streams that got a response, less those that were abandoned. A useful connection does not pay for others of its address. */
     private long usefulness;
+
+    /** Counted, because a client may skip any number of stream IDs. */
+    private long begunStreams;
 
     /** Bytes of body data that wait in the streams. */
     private long waitingBytes;
@@ -248,6 +252,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         } else {
             h2().loop().memory().charge(Footprint.STREAM);
             h2().reads().streamBegun();
+            begunStreams++;
             H2ClientStream begun = new H2ClientStream(this, stream);
             streams().put(stream, begun);
             begun.request(fields, endsStream);
@@ -299,9 +304,12 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         super.hold(bytes);
     }
 
-    /** A stream closes. Its forwarded bytes stay in {@link #progressMark}, whose fall would hide the progress of others. */
-    void keepProgress(long forwardedBytes) {
-        releasedBytes += forwardedBytes;
+    /**
+     * A stream closes. Its forwarded bytes stay in {@link #progressMark}, whose fall would hide the progress of others. The waiting bytes that
+     * it is about to drop are no progress.
+     */
+    void keepProgress(long forwardedBytes, long droppedBytes) {
+        releasedBytes += forwardedBytes - droppedBytes;
     }
 
     @Override
@@ -399,10 +407,15 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     }
 
     @Override
+    public void forEachEndpoint(Consumer<Channel> action) {
+        streams().each(stream -> stream.forEachEndpoint(action));
+    }
+
+    @Override
     public long progressMark() {
         // Not what is held at the moment: as much may have come as has gone.
         return releasedBytes
-                + codec().connection().remote().lastStreamCreated()
+                + begunStreams
                 + streams().sum(H2ClientStream::forwardedBytes)
                 - LingeringClose.pendingBytes(context().channel());
     }

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.h2;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
@@ -21,6 +22,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.transport.ByteRelay;
 import io.scrimplb.proxy.transport.Footprint;
 import java.net.InetAddress;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -292,7 +294,7 @@ final class H2ClientStream implements ClientStream, H2Stream {
         }
         closed = true;
         connection.h2().loop().memory().charge(-Footprint.STREAM);
-        connection.keepProgress(forwardedBytes());
+        connection.keepProgress(forwardedBytes(), output.queuedBytes() + input.size());
         output.close();
         input.close();
         if (!reset && !stream.isResetSent()) {
@@ -395,6 +397,14 @@ final class H2ClientStream implements ClientStream, H2Stream {
             return ofExchange.applyAsLong(current);
         }
         return through == null ? 0 : ofUpgrade.applyAsLong(through);
+    }
+
+    void forEachEndpoint(Consumer<Channel> action) {
+        if (exchange != null) {
+            exchange.forEachEndpoint(action);
+        } else if (upgrade != null) {
+            action.accept(upgrade.endpoint());
+        }
     }
 
     void endForwarded(Predicate<InetAddress> banned) {

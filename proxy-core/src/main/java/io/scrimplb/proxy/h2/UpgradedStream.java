@@ -74,8 +74,8 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
         if (ended) {
             return size;
         }
-        activeNanos = loop.now();
         if (size > 0) {
+            activeNanos = loop.now();
             account.received(size);
             sending.put(endpoint, data.readRetainedSlice(size));
             sending.flush(endpoint);
@@ -113,6 +113,10 @@ final class UpgradedStream extends ChannelInboundHandlerAdapter {
                 endpoint.close();
             }
         }
+    }
+
+    Channel endpoint() {
+        return endpoint;
     }
 
     /** Number of bytes that wait for the endpoint. */

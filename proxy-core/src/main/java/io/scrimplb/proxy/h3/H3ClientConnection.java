@@ -113,7 +113,10 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     private long idleSinceNanos;
 
     private long nextStreamId;
+
+    /** What the streams that have closed had moved. */
     private long movedBytes;
+
     private long updatedNanos;
 
     /** Streams that got a response, less those that were abandoned. A useful connection does not pay for others of its address. */
@@ -249,13 +252,11 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     }
 
     void received(int bytes) {
-        movedBytes += bytes;
         progress.read(bytes);
         listener().counters().received(loop.index(), bytes);
     }
 
     void sent(int bytes) {
-        movedBytes += bytes;
         progress.written(bytes, loop.now());
         loop.memory().passedToLibrary(bytes);
         listener().counters().sent(loop.index(), bytes);
@@ -278,6 +279,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
 
     void streamClosed(H3ClientStream stream) {
         if (streams.remove(stream)) {
+            movedBytes += stream.movedBytes();
             idleSinceNanos = loop.now();
             loop.memory().charge(-Footprint.QUIC_STREAM);
         }
@@ -406,7 +408,16 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
 
     @Override
     public long progressMark() {
-        return movedBytes;
+        long bytes = movedBytes;
+        for (H3ClientStream stream : streams) {
+            bytes += stream.movedBytes();
+        }
+        return bytes;
+    }
+
+    @Override
+    public void forEachEndpoint(Consumer<Channel> action) {
+        streams.forEach(stream -> stream.forEachEndpoint(action));
     }
 
     @Override

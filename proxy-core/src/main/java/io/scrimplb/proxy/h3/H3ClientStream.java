@@ -3,6 +3,7 @@ package io.scrimplb.proxy.h3;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownReadComplete;
@@ -44,6 +45,7 @@ import io.scrimplb.proxy.transport.Footprint;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.util.Arrays;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -421,6 +423,17 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
                 + input.heapBytes()
                 + (waitingHead == null ? 0 : waitingHead.length)
                 + (exchange == null ? 0 : exchange.heapBytes());
+    }
+
+    /** Bytes of the request's data that have arrived, and bytes of the response that QUIC has taken. */
+    long movedBytes() {
+        return input.dataBytes() + output.bytesTaken();
+    }
+
+    void forEachEndpoint(Consumer<Channel> action) {
+        if (exchange != null) {
+            exchange.forEachEndpoint(action);
+        }
     }
 
     long heldBytes() {

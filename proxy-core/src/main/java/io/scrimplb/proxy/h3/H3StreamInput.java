@@ -31,6 +31,7 @@ final class H3StreamInput {
     private boolean ended;
     private boolean flushPlanned;
     private long bytesIn;
+    private long dataBytes;
 
     /** Bytes of the buffers that Netty's codec may keep for an incomplete frame. */
     private long undecodedBytes;
@@ -62,6 +63,7 @@ final class H3StreamInput {
 
     /** Forwards data, or keeps a copy. */
     void data(ByteBuf data) {
+        dataBytes += data.readableBytes();
         if (exchange != null && !held.isReadable() && !exchange.endpointIsFull()) {
             exchange.forwardBody(data);
         }
@@ -143,6 +145,11 @@ final class H3StreamInput {
 
     long bytesIn() {
         return bytesIn;
+    }
+
+    /** Bytes of the body that have arrived, without frame headers and reserved frames. */
+    long dataBytes() {
+        return dataBytes;
     }
 
     long heapBytes() {

@@ -6,6 +6,7 @@ import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.ProxyContext;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.telemetry.ErrorCause;
+import io.scrimplb.proxy.transport.ClientAddresses;
 import io.scrimplb.proxy.transport.DatagramService;
 import io.scrimplb.proxy.transport.Loop;
 import java.net.InetAddress;
@@ -33,8 +34,11 @@ record QuicAdmission(ClientLimit clients, ProxyContext context, ListenerHandle l
     @Override
     public boolean admit(Channel connection, InetAddress client, Loop loop) {
         Snapshot snapshot = context.snapshot();
-        return snapshot.trusted(listener).contains(client)
-                || clients.admit(connection, client, snapshot.limits().connectionsPerClient())
+        if (snapshot.trusted(listener).contains(client)) {
+            ClientAddresses.markShared(connection);
+            return true;
+        }
+        return clients.admit(connection, client, snapshot.limits().connectionsPerClient())
                 || refuse(ErrorCause.CLIENT_CONNECTIONS, loop);
     }
 

@@ -12,6 +12,7 @@ import io.netty.channel.epoll.EpollSocketChannel;
 import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.net.InetAddress;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -139,6 +140,10 @@ public final class ByteRelay implements Sweepable {
      */
     public void start(ByteBuf fromClient, ByteBuf fromEndpoint) {
         watch.restart(System.nanoTime());
+        if (events == Events.UNCOUNTED) {
+            // The load balancer in front knows the clients, and keeps each within its share.
+            ClientAddresses.markShared(client);
+        }
         loop.addToSweep(this);
         client.pipeline().addLast(clientSide);
         endpoint.pipeline().addLast(endpointSide);
@@ -231,6 +236,11 @@ public final class ByteRelay implements Sweepable {
     @Override
     public long heldBytes() {
         return unsentBytes() + HeldInput.of(client) + HeldInput.of(endpoint);
+    }
+
+    @Override
+    public void forEachEndpoint(Consumer<Channel> action) {
+        action.accept(endpoint);
     }
 
     @Override

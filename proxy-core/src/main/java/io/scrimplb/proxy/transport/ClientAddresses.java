@@ -28,6 +28,8 @@ public record ClientAddresses(
 
     private static final AttributeKey<ProxyHeader> HEADER = AttributeKey.valueOf(ClientAddresses.class, "header");
 
+    private static final AttributeKey<Boolean> SHARED = AttributeKey.valueOf(ClientAddresses.class, "shared");
+
     /** The addresses of a client's channel. To be called on its event loop, and for the first time while it is open. */
     public static ClientAddresses of(Channel channel) {
         ProxyHeader header = channel.hasAttr(HEADER) ? channel.attr(HEADER).get() : null;
@@ -87,8 +89,21 @@ public record ClientAddresses(
         return client == null ? "one that has gone" : client.getHostString();
     }
 
+    /** Notes that the peer of a channel brings many clients, as a trusted proxy does. The share of one client does not apply to it. */
+    public static void markShared(Channel channel) {
+        channel.attr(SHARED).set(true);
+    }
+
+    /** Whether the channel was {@linkplain #markShared marked}, and no PROXY header has named a single client since. */
+    static boolean isShared(Channel channel) {
+        return channel.hasAttr(SHARED) && channel.attr(SHARED).get();
+    }
+
     /** Stores the PROXY header of a channel. To be called on its event loop. */
     public static void store(Channel channel, ProxyHeader header) {
         channel.attr(HEADER).set(header);
+        if (header.client() != null && channel.hasAttr(SHARED)) {
+            channel.attr(SHARED).set(false);
+        }
     }
 }

@@ -130,7 +130,9 @@ public final class Dialer {
         byte[] header = dial.header();
         ChannelHandler first = header == null ? handler : afterHeader(channel -> header, handler);
         Tunnels through = tunnelsTo(dial.endpoint());
-        Bootstrap client = through == null ? sockets(loop, dial.timeout()) : streams(through, loop, dial.timeout());
+        Bootstrap client = through == null
+                ? sockets(loop, dial.timeout(), socket -> limitKernelBuffers(loop, socket, dial.endpoint()))
+                : streams(through, loop, dial.timeout());
         ChannelFuture connecting = client.handler(refuses(dial.endpoint()) ? new Refusal(first) : first)
                 .connect(dial.endpoint());
         loop.listen(connecting, done -> {
@@ -274,18 +276,28 @@ public final class Dialer {
      * its response before it stopped reading. Netty disables Nagle's algorithm by default.
      */
     Bootstrap sockets(Loop loop, Duration timeout) {
+        return sockets(loop, timeout, socket -> {});
+    }
+
+    private Bootstrap sockets(Loop loop, Duration timeout, Consumer<Channel> prepare) {
         ChannelFactory<Channel> channels = () -> {
             Channel socket = api.client();
+            prepare.accept(socket);
             loop.memory().watch(socket);
             if (!api.readsAtOnce()) {
                 UnreadInput.watchReads(socket);
             }
             return socket;
         };
-        return common(loop, timeout)
-                .channelFactory(channels)
-                .option(ChannelOption.AUTO_CLOSE, false)
-                .option(ChannelOption.SO_RCVBUF, EventLoops.RECEIVE_BUFFER_BYTES);
+        return common(loop, timeout).channelFactory(channels).option(ChannelOption.AUTO_CLOSE, false);
+    }
+
+    private static void limitKernelBuffers(Loop loop, Channel socket, InetSocketAddress endpoint) {
+        ReceiveWindow.install(loop, socket);
+        KernelSocket.limitUnsent(socket);
+        if (!endpoint.isUnresolved() && endpoint.getAddress().isLoopbackAddress()) {
+            KernelSocket.limitSegments(socket);
+        }
     }
 
     private static Bootstrap streams(Tunnels through, Loop loop, Duration timeout) {

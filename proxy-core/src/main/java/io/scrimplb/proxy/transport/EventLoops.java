@@ -22,7 +22,7 @@ public final class EventLoops implements AutoCloseable {
             new WriteBufferWaterMark(ReceiveBuffer.BYTES, 2 * ReceiveBuffer.BYTES);
 
     /**
-     * The kernel's receive buffer for connections to endpoints (the kernel doubles it). After the endpoint has ended its
+     * The size of a {@linkplain ReceiveWindow wide} receive buffer (the kernel doubles it). After the peer has ended its
      * output, epoll delivers everything in this buffer even if nobody wants to read. So it limits what a slow client's
      * connection can hold. Half a megabyte is enough for 400 Mbit/s at 10 ms.
      */

@@ -126,7 +126,7 @@ final class EvictionOrder {
                 progressNanos = nowNanos;
             }
             mark = seen;
-            if (holder.heldBytes() == 0) {
+            if (holder.heldBytes() == 0 && holder.kernelBytes() == 0) {
                 emptyNanos = nowNanos;
             }
         }
@@ -139,13 +139,12 @@ final class EvictionOrder {
             long stillNanos = nowNanos - progressNanos;
             if (area == Area.HEAP) {
                 bytes = holder.heapBytes();
-
             } else {
-                bytes = holder.heldBytes();
+                bytes = area == Area.BUFFERS ? holder.heldBytes() : holder.kernelBytes();
                 stillNanos = Math.min(stillNanos, nowNanos - emptyNanos);
             }
             busy = holder.isBusy();
-            stale = busy ? area == Area.BUFFERS && stillNanos >= STALLED_NANOS : stillNanos >= IDLE_NANOS;
+            stale = busy ? area != Area.HEAP && stillNanos >= STALLED_NANOS : stillNanos >= IDLE_NANOS;
             byteMillis = (double) bytes * (TimeUnit.NANOSECONDS.toMillis(stillNanos) + 1);
         }
     }

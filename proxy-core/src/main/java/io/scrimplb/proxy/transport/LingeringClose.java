@@ -12,7 +12,8 @@ import io.netty.util.ReferenceCountUtil;
 
 /**
  * Closes a connection after its last response. First waits until everything is written. If the client may still be sending, it
- * then ends the output and discards what comes for a while, so that no reset destroys the response (RFC 9112, 9.6).
+ * then ends the output and discards what comes for a while, so that no reset destroys the response (RFC 9112, 9.6). It also
+ * stays open while the kernel has unsent data, so that this counts in the {@link MemoryBudget}.
  */
 public final class LingeringClose extends SweepableHandler {
     /** Longest silence of the client after the output has ended. */
@@ -47,6 +48,7 @@ public final class LingeringClose extends SweepableHandler {
         closing.watch.restart(System.nanoTime());
         channel.pipeline().addLast(closing);
         loop.addToSweep(closing);
+        KernelBacklog.measureSoon(channel, loop.now());
         channel.closeFuture().addListener(done -> loop.removeFromSweep(closing));
         channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(done -> closing.flushed(done.isSuccess()));
     }
@@ -56,9 +58,7 @@ public final class LingeringClose extends SweepableHandler {
      * bypassed: it would announce a normal end (RFC 8446, 6.1) and wait for the other side to read it.
      */
     public static void reset(Channel channel) {
-        if (channel.isActive()) {
-            channel.config().setOption(ChannelOption.SO_LINGER, 0);
-        }
+        discardOnClose(channel);
         ChannelHandlerContext encryption = channel.pipeline().context(SslHandler.class);
         if (encryption == null) {
             channel.close();
@@ -66,6 +66,27 @@ public final class LingeringClose extends SweepableHandler {
             // Starts before the engine's handler.
             encryption.close();
         }
+    }
+
+    /** Makes the kernel drop what it has not sent when the channel is closed. It would otherwise keep trying for minutes. */
+    static void discardOnClose(Channel channel) {
+        if (channel.isActive()) {
+            channel.config().setOption(ChannelOption.SO_LINGER, 0);
+        }
+    }
+
+    /** Closes a channel whose data is of no use any more. If some of it waits, the channel is reset, which also frees the kernel's buffer. */
+    public static void abandon(Channel channel) {
+        if (pendingBytes(channel) > 0 || KernelBacklog.wasQueued(channel)) {
+            reset(channel);
+        } else {
+            channel.close();
+        }
+    }
+
+    /** Whether the kernel still waits for the peer to take data. After a close, no budget would count it. Costs a system call. */
+    public static boolean waitsInKernel(Channel channel) {
+        return KernelSocket.unsentBytes(channel) > 0;
     }
 
     /**
@@ -100,7 +121,7 @@ public final class LingeringClose extends SweepableHandler {
     }
 
     private void flushed(boolean written) {
-        if (!written || !lingers || !channel.isActive()) {
+        if (!written || !channel.isActive() || !(lingers || waitsInKernel(channel))) {
             channel.close();
             return;
         }
@@ -152,7 +173,9 @@ public final class LingeringClose extends SweepableHandler {
         long still = watch.still(pendingMark(channel), nowNanos);
         if (!flushed && still > stallNanos) {
             reset(channel);
-        } else if (flushed && (still > SILENCE_NANOS || nowNanos - flushedNanos > SENDING_NANOS)) {
+        } else if (flushed
+                && (still > SILENCE_NANOS || nowNanos - flushedNanos > SENDING_NANOS)
+                && (nowNanos - flushedNanos > stallNanos || !waitsInKernel(channel))) {
             channel.close();
         }
     }

@@ -221,6 +221,7 @@ public final class ListeningSockets implements BoundPort {
             throws IOException {
         try {
             channel.config().setAutoRead(accepts);
+            KernelSocket.limitUnsent(channel);
             // The acceptor decides how many connections a read takes.
             channel.config()
                     .setRecvByteBufAllocator(new ServerChannelRecvByteBufAllocator().respectMaybeMoreData(false));

@@ -294,7 +294,7 @@ public final class Loop {
         try {
             long now = tick();
             forEachSweepable(one -> one.sweep(now));
-            memory.audit(now);
+            memory.sweep(now);
         } catch (RuntimeException e) {
             unexpectedFailure(e);
         } catch (Error e) {

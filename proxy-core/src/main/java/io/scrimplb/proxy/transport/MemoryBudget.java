@@ -11,13 +11,21 @@ import java.util.concurrent.atomic.LongAdder;
  * Each event loop enforces it with a {@link MemoryLedger}. Sizes are bytes. Thread-safe.
  */
 public final class MemoryBudget {
-    /** The JVM limits these two separately. */
+    /** Each kind of memory has its own limit. */
     public enum Area {
         /** Objects of connections and requests, by the estimates of {@link Footprint}. */
         HEAP,
         /** Direct memory with data that waits for a client or an endpoint. */
-        BUFFERS
+        BUFFERS,
+        /** Socket buffers and pipes of the kernel whose data does not move on. */
+        KERNEL
     }
+
+    /**
+     * What one client may keep stuck in the kernel, however much of the budget is free. It is enough for ten paused downloads, or for 190
+     * responses that wait for their turn on a slow line.
+     */
+    public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
     /** The JVM's limit for direct memory. */
     public static final long DIRECT_BYTES = PlatformDependent.maxDirectMemory();
@@ -27,7 +35,8 @@ public final class MemoryBudget {
 
     private final long heapBytes;
     private final long bufferBytes;
-    private final AtomicLong[] used = {new AtomicLong(), new AtomicLong()};
+    private final long kernelBytes;
+    private final AtomicLong[] used = {new AtomicLong(), new AtomicLong(), new AtomicLong()};
     private final LongAdder evicted = new LongAdder();
     private final List<MemoryLedger> ledgers = new CopyOnWriteArrayList<>();
     private final int loops;
@@ -36,16 +45,21 @@ public final class MemoryBudget {
 
     /**
      * The budget of this JVM. Five eighths of the direct memory may wait. The rest is for data on its way, and for the pools of {@link
-     * TightAllocator}.
+     * TightAllocator}. The kernel may hold as much again as the heap and the direct memory.
      */
     public MemoryBudget(int loops) {
-        this(loops, usableHeap(Runtime.getRuntime().maxMemory()), DIRECT_BYTES / 8 * 5);
+        this(
+                loops,
+                usableHeap(Runtime.getRuntime().maxMemory()),
+                DIRECT_BYTES / 8 * 5,
+                Runtime.getRuntime().maxMemory() + DIRECT_BYTES);
     }
 
-    MemoryBudget(int loops, long heapBytes, long bufferBytes) {
+    MemoryBudget(int loops, long heapBytes, long bufferBytes, long kernelBytes) {
         this.loops = loops;
         this.heapBytes = heapBytes;
         this.bufferBytes = bufferBytes;
+        this.kernelBytes = kernelBytes;
     }
 
     /**
@@ -73,7 +87,11 @@ public final class MemoryBudget {
     /** What all connections together may hold. */
     public long limit(Area area) {
         long free = heapBytes - reservedHeapBytes;
-        return area == Area.HEAP ? free - Math.min(banBytes, free / 2) : bufferBytes;
+        return switch (area) {
+            case HEAP -> free - Math.min(banBytes, free / 2);
+            case BUFFERS -> bufferBytes;
+            case KERNEL -> kernelBytes;
+        };
     }
 
     /** What all connections hold. At most one {@linkplain Loop#SWEEP_MILLIS sweep} old. */
@@ -81,9 +99,13 @@ public final class MemoryBudget {
         return used[area.ordinal()].get();
     }
 
-    /** Used part of the limit of the area that is fuller: 0 to about 1. */
+    /** Used part of the limit of the fullest area: 0 to about 1. */
     public double utilization() {
-        return Math.max((double) used(Area.HEAP) / limit(Area.HEAP), (double) used(Area.BUFFERS) / limit(Area.BUFFERS));
+        return Math.max(utilization(Area.HEAP), Math.max(utilization(Area.BUFFERS), utilization(Area.KERNEL)));
+    }
+
+    private double utilization(Area area) {
+        return (double) used(area) / limit(area);
     }
 
     /** Direct memory that Netty has taken. Its pools keep most of what was used once. */
@@ -112,6 +134,15 @@ public final class MemoryBudget {
 
     void register(MemoryLedger ledger) {
         ledgers.add(ledger);
+    }
+
+    /** What a client has used of its share on the other loops. */
+    long shareBytesElsewhere(long client, MemoryLedger caller) {
+        long bytes = 0;
+        for (MemoryLedger ledger : ledgers) {
+            bytes += ledger == caller ? 0 : ledger.shares().bytesOf(client);
+        }
+        return bytes;
     }
 
     /** Makes the other loops count and evict soon, even if nothing happens on them. */

@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.transport;
 
+import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -22,6 +23,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An audit asks each {@link Sweepable} what it holds, and replaces the charges by that sum. So nobody has to give a charge back, and
  * none can leak. There is an audit at each sweep, and whenever the charges exceed the budget. It evicts in the {@link EvictionOrder}.
+ *
+ * <p>The kernel's memory cannot be charged. It is measured at each sweep, which also keeps each client within its {@linkplain ClientShares
+ * share}.
  */
 public final class MemoryLedger {
     /**
@@ -56,6 +60,7 @@ public final class MemoryLedger {
     private final Loop loop;
     private final MemoryBudget budget;
     private final EvictionOrder order = new EvictionOrder();
+    private final ClientShares shares = new ClientShares();
     private final ChannelHandler enforcer = new Enforcer();
     private final AtomicBoolean auditScheduled = new AtomicBoolean();
 
@@ -157,6 +162,16 @@ public final class MemoryLedger {
         return !scarce && throttled.isEmpty();
     }
 
+    ClientShares shares() {
+        return shares;
+    }
+
+    /** Measures what the kernel holds, evicts connections of clients that exceed their share, and audits. */
+    void sweep(long nowNanos) {
+        shares.enforce(loop, nowNanos, victim -> loop.guarded(victim, holder -> evictBeyondShare(holder, nowNanos)));
+        audit(nowNanos);
+    }
+
     /** Counts what is held, and evicts if that is too much. */
     void audit(long nowNanos) {
         auditing = true;
@@ -167,6 +182,7 @@ public final class MemoryLedger {
             adaptToScarcity();
             if (budget.utilization() > OBSERVED_FROM) {
                 loop.forEachSweepable(holder -> order.observe(holder, nowNanos));
+                evict(Area.KERNEL, nowNanos);
                 evict(Area.BUFFERS, nowNanos);
                 evict(Area.HEAP, nowNanos);
             } else {
@@ -220,6 +236,7 @@ public final class MemoryLedger {
         loop.forEachSweepable(holder -> {
             held[Area.HEAP.ordinal()] += holder.heapBytes();
             held[Area.BUFFERS.ordinal()] += holder.heldBytes();
+            held[Area.KERNEL.ordinal()] += holder.kernelBytes();
         });
         for (Area area : Area.values()) {
             book(area, held[area.ordinal()] - booked[area.ordinal()]);
@@ -265,12 +282,43 @@ public final class MemoryLedger {
         if (holder.isBusy() && booked[area.ordinal()] > budget.share(area)) {
             throttle(ClientAddresses.clientKey(channel), nowNanos);
         }
-        if (channel != null && nowNanos - loggedNanos >= LOG_INTERVAL_NANOS) {
-            loggedNanos = nowNanos;
+        if (channel != null && mayLog(nowNanos)) {
             log.warn(
                     "the memory for connections is used up: closing those of the clients that hold most, such as {}."
                             + " If this traffic is normal, raise limits.memory",
                     ClientAddresses.of(channel).clientText());
+        }
+        close(holder);
+    }
+
+    private void evictBeyondShare(Sweepable holder, long nowNanos) {
+        Channel channel = holder.clientChannel();
+        if (channel == null || holder.sweepIndex() == Sweepable.NOT_SWEPT) {
+            return;
+        }
+        throttle(ClientAddresses.clientKey(channel), nowNanos);
+        if (mayLog(nowNanos)) {
+            log.warn(
+                    "{} has too many stalled transfers: closing some of its connections."
+                            + " If it is a proxy for many clients, add it to trusted-proxies",
+                    ClientAddresses.of(channel).clientText());
+        }
+        close(holder);
+    }
+
+    private boolean mayLog(long nowNanos) {
+        if (nowNanos - loggedNanos < LOG_INTERVAL_NANOS) {
+            return false;
+        }
+        loggedNanos = nowNanos;
+        return true;
+    }
+
+    private void close(Sweepable holder) {
+        Channel channel = holder.clientChannel();
+        if (channel != null && holder.kernelBytes() > 0) {
+            LingeringClose.discardOnClose(channel);
+            holder.forEachEndpoint(LingeringClose::discardOnClose);
         }
         budget.countEviction();
         holder.evict();
@@ -301,6 +349,9 @@ public final class MemoryLedger {
 
         @Override
         public void channelRead(ChannelHandlerContext ctx, Object message) {
+            if (message instanceof ByteBuf bytes && ctx.channel().parent() != null) {
+                ReceiveWindow.limitUpload(ctx.channel(), bytes.readableBytes());
+            }
             ctx.fireChannelRead(message);
             enforce();
         }

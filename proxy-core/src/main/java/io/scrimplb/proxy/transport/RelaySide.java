@@ -135,7 +135,7 @@ final class RelaySide extends ChannelInboundHandlerAdapter {
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
         flush();
-        if (bulkBytes >= SPLICE_AFTER_BYTES) {
+        if (bulkBytes >= SPLICE_AFTER_BYTES && !ReceiveWindow.isNarrow(self)) {
             bulkBytes = 0;
             splice();
         }

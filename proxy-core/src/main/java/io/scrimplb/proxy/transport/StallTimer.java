@@ -17,7 +17,12 @@ public final class StallTimer {
      * @return nanoseconds since the last progress
      */
     public long still(long seen, long nowNanos) {
-        if (seen != mark) {
+        return still(seen, 1, nowNanos);
+    }
+
+    /** As {@link #still(long, long)}, but it is progress only when {@code seen} has changed by at least {@code step} since the last progress. */
+    long still(long seen, long step, long nowNanos) {
+        if (Math.abs(seen - mark) >= step) {
             mark = seen;
             sinceNanos = nowNanos;
         }

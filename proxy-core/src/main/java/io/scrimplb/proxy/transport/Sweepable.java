@@ -2,6 +2,7 @@ package io.scrimplb.proxy.transport;
 
 import io.netty.channel.Channel;
 import java.net.InetAddress;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -55,7 +56,16 @@ public interface Sweepable {
         return 0;
     }
 
-    /** A number that rises when data moves on. It may fall when more has to wait; that is no progress. */
+    /** Calls {@code action} for each connection to an endpoint that serves only this client's connection at the moment. */
+    default void forEachEndpoint(Consumer<Channel> action) {}
+
+    /** Bytes that were stuck in the kernel at the last sweep, in the client's socket and those of {@link #forEachEndpoint}. */
+    default long kernelBytes() {
+        KernelBacklog backlog = KernelBacklog.of(clientChannel());
+        return backlog == null ? 0 : backlog.stuckBytes();
+    }
+
+    /** A number that rises by the bytes that move on. It may fall when more has to wait; that is no progress. */
     default long progressMark() {
         return 0;
     }

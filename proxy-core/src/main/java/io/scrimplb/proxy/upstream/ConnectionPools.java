@@ -24,6 +24,12 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     /** Idle connections for all endpoints together. Each needs a file descriptor here and at the endpoint. */
     private static final int MAX_IDLE_PER_LOOP = 4096;
 
+    /**
+     * Idle connections with a {@linkplain Connection#isWide wide} receive buffer. A slow client with many requests would fill all that it finds,
+     * and exceed its share of the kernel's memory.
+     */
+    private static final int MAX_WIDE_PER_LOOP = 8;
+
     /** Application servers close idle connections after 60 s or more, some after 30 s. This is safely less. */
     public static final long MAX_IDLE_NANOS = 25_000_000_000L;
 
@@ -33,6 +39,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private final Loop loop;
     private final Map<EndpointState, ArrayDeque<C>> pools = new IdentityHashMap<>();
     private int idleCount;
+    private int wideCount;
     private int unwanted;
     private int sweepIndex = NOT_SWEPT;
 
@@ -43,6 +50,12 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
 
         /** Whether it has had more than one request. */
         boolean reused();
+
+        /** Whether its receive buffer in the kernel has grown. Must not change while it is idle. */
+        boolean isWide();
+
+        /** Tries to shrink its receive buffer. Returns false if a new connection would serve the next request better. */
+        boolean narrow();
 
         void close();
 
@@ -73,7 +86,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
                 return null;
             }
             pool.pollLast();
-            idleCount--;
+            count(last, -1);
             if (!endpoint.sendsSurplus(nowNanos)
                     && !endpoint.health().outdates(last.idleSinceNanos())
                     && last.isClean()) {
@@ -96,6 +109,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         }
         if (pool.size() >= MAX_IDLE
                 || idleCount >= MAX_IDLE_PER_LOOP
+                || (connection.isWide() && wideCount >= MAX_WIDE_PER_LOOP && !connection.narrow())
                 || endpoint.health().isHeld()
                 || endpoint.sendsSurplus(nowNanos)) {
             return false;
@@ -110,7 +124,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
             unwanted++;
             return false;
         }
-        idleCount++;
+        count(connection, 1);
         connection.idleSinceNanos(nowNanos);
         pool.addLast(connection);
         return true;
@@ -120,8 +134,13 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     public void remove(EndpointState endpoint, C connection) {
         ArrayDeque<C> pool = pools.get(endpoint);
         if (pool != null && pool.removeIf(idle -> idle == connection)) {
-            idleCount--;
+            count(connection, -1);
         }
+    }
+
+    private void count(C connection, int change) {
+        idleCount += change;
+        wideCount += connection.isWide() ? change : 0;
     }
 
     @Override
@@ -135,7 +154,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
                 closeOld(entry.getValue(), nowNanos, MAX_IDLE_NANOS);
                 if (!entry.getValue().isEmpty()
                         && entry.getKey().blockedWorker().recordIdle(nowNanos)) {
-                    idleCount--;
+                    count(entry.getValue().element(), -1);
                     entry.getValue().removeFirst().close();
                 }
             }
@@ -171,7 +190,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
         C oldest = pool.peekFirst();
         while (oldest != null && nowNanos - oldest.idleSinceNanos() > maxIdleNanos) {
             pool.pollFirst();
-            idleCount--;
+            count(oldest, -1);
             oldest.close();
             oldest = pool.peekFirst();
         }
@@ -180,7 +199,7 @@ public final class ConnectionPools<C extends ConnectionPools.Connection> impleme
     private void closeAll(ArrayDeque<C> pool) {
         C oldest = pool.pollFirst();
         while (oldest != null) {
-            idleCount--;
+            count(oldest, -1);
             oldest.close();
             oldest = pool.pollFirst();
         }

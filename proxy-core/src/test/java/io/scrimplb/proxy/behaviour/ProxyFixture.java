@@ -232,6 +232,7 @@ final class ProxyFixture implements BeforeEachCallback, AfterEachCallback {
     void overHttp3() {
         Assumptions.assumeTrue(Http3Port.missing() == null, Http3Port.missing());
         http3 = true;
+        byTls = true;
         gateway = new H3Gateway(() -> Optional.ofNullable(server)
                 .map(running -> running.boundListeners().get(SpecBuilder.WEB + "/http3")));
     }

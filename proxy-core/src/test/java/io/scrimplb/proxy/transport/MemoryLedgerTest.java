@@ -20,11 +20,11 @@ final class MemoryLedgerTest {
     private static final String ONE = "192.0.2.1";
     private static final String OTHER = "192.0.2.2";
 
-    private MemoryBudget budget = new MemoryBudget(1, 100, 100);
+    private MemoryBudget budget = new MemoryBudget(1, 100, 100, 100);
     private Loop loop = DetachedLoop.make(budget);
 
     private void shareWithALoopThatHolds(long bytes) {
-        budget = new MemoryBudget(2, 100, 100);
+        budget = new MemoryBudget(2, 100, 100, 100);
         budget.add(Area.BUFFERS, bytes);
         loop = DetachedLoop.make(budget);
     }
@@ -255,6 +255,11 @@ final class MemoryLedgerTest {
         @Override
         public long heldBytes() {
             return area == Area.BUFFERS ? bytes : 0;
+        }
+
+        @Override
+        public long kernelBytes() {
+            return area == Area.KERNEL ? bytes : 0;
         }
 
         @Override

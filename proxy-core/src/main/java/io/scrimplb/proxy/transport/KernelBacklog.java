@@ -1,0 +1,170 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelOutboundBuffer;
+import io.netty.channel.FileRegion;
+import io.netty.util.AttributeKey;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The data that is stuck in the kernel for one client connection: in its own socket, and in the sockets to endpoints that serve only this
+ * connection. It is measured at each sweep, but only where something can be queued, so idle connections cost no system call.
+ *
+ * <p>Data that flows does not count, however much it is. The size of the buffers bounds it, and the client pays for it with bandwidth.
+ * Times are {@link System#nanoTime()}. Runs on the connection's event loop.
+ */
+final class KernelBacklog {
+    /** A socket is stuck if it has not moved a quarter of its queues in this time. */
+    private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+    private static final int MOVED_PART = 4;
+
+    /** Sockets that were empty are measured again when the connection has moved this much. */
+    private static final int UNMEASURED_BYTES = 8 * 1024;
+
+    /**
+     * What an application's own socket is assumed to hold while its response is not read. It cannot be measured, but it is ten times what the
+     * proxy holds, and often on the same machine.
+     */
+    private static final int APPLICATION_BYTES = 600 * 1024;
+
+    /** With less in the proxy's receive queue, the application has nothing more to send. */
+    private static final int FULL_QUEUE_BYTES = 32 * 1024;
+
+    /**
+     * A connection has stopped reading if it has taken less than {@link #READING_BYTES} for each waiting response in this time. That is long
+     * enough for a gap in a mobile network. A browser with 100 large responses needs 330 kbit/s.
+     */
+    private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private static final int READING_BYTES = 2 * 1024;
+
+    /** A connection that has not even taken this much has never opened its window, and is not waited for. */
+    private static final int FIRST_BYTES = 1024;
+
+    private static final AttributeKey<KernelBacklog> OF_CLIENT = AttributeKey.valueOf(KernelBacklog.class, "client");
+    private static final AttributeKey<StallTimer> OF_SOCKET = AttributeKey.valueOf(KernelBacklog.class, "socket");
+
+    private final StallTimer reading = new StallTimer();
+
+    /** Whether a socket had something in its queues at the last measurement. */
+    private boolean queued;
+
+    /** The connection's {@link Sweepable#progressMark} at the last measurement of all its sockets. */
+    private long measuredMark;
+
+    private long stuckBytes;
+    private int waitingResponses;
+    private boolean stopped;
+
+    private KernelBacklog(long nowNanos) {
+        reading.restart(nowNanos);
+    }
+
+    /** Returns null if the channel's sockets have never needed measuring. */
+    static @Nullable KernelBacklog of(@Nullable Channel client) {
+        return client != null && client.hasAttr(OF_CLIENT)
+                ? client.attr(OF_CLIENT).get()
+                : null;
+    }
+
+    private static KernelBacklog create(Channel client, long nowNanos) {
+        KernelBacklog backlog = of(client);
+        if (backlog == null) {
+            backlog = new KernelBacklog(nowNanos);
+            client.attr(OF_CLIENT).set(backlog);
+        }
+        return backlog;
+    }
+
+    /** Has a connection measured at the next sweep, even if it shows no progress. */
+    static void measureSoon(Channel client, long nowNanos) {
+        create(client, nowNanos).queued = true;
+    }
+
+    /** Whether the socket had queued data at its last measurement. */
+    static boolean wasQueued(Channel socket) {
+        return socket.hasAttr(OF_SOCKET) && socket.attr(OF_SOCKET).get() != null;
+    }
+
+    /** Measures the sockets of a holder. Returns null if they cannot hold anything. */
+    static @Nullable KernelBacklog measure(Sweepable holder, long nowNanos) {
+        Channel client = holder.clientChannel();
+        if (client == null) {
+            return null;
+        }
+        long mark = holder.progressMark();
+        if (of(client) == null && mark < UNMEASURED_BYTES && !holder.isBusy()) {
+            return null;
+        }
+        KernelBacklog backlog = create(client, nowNanos);
+        backlog.update(holder, client, mark, nowNanos);
+        return backlog;
+    }
+
+    private void update(Sweepable holder, Channel client, long mark, long nowNanos) {
+        boolean all = queued || Math.abs(mark - measuredMark) >= UNMEASURED_BYTES;
+        if (all) {
+            measuredMark = mark;
+        }
+        queued = false;
+        stuckBytes = 0;
+        waitingResponses = 0;
+        if (all || isHeldUp(client)) {
+            add(client, nowNanos);
+        }
+        holder.forEachEndpoint(endpoint -> {
+            if (all || isHeldUp(endpoint)) {
+                boolean full = add(endpoint, nowNanos) >= FULL_QUEUE_BYTES || !KernelSocket.isAvailable(endpoint);
+                waitingResponses += full && !endpoint.config().isAutoRead() ? 1 : 0;
+            }
+        });
+        // Without waiting responses the step is 0, which restarts the timer.
+        long stillNanos = reading.still(mark, (long) waitingResponses * READING_BYTES, nowNanos);
+        stopped = mark < FIRST_BYTES || stillNanos >= STOPPED_NANOS;
+    }
+
+    private static boolean isHeldUp(Channel socket) {
+        return !socket.config().isAutoRead() || !SendBuffer.isSent(socket);
+    }
+
+    /** Measures one socket, and returns the bytes in its receive queue. */
+    private int add(Channel socket, long nowNanos) {
+        KernelSocket.Queues queues = KernelSocket.queues(socket);
+        long bytes = (long) queues.receiveBytes() + queues.sendBytes() + pipedBytes(socket);
+        if (bytes == 0) {
+            if (wasQueued(socket)) {
+                socket.attr(OF_SOCKET).set(null);
+            }
+            return 0;
+        }
+        queued = true;
+        StallTimer timer = socket.attr(OF_SOCKET).get();
+        if (timer == null) {
+            timer = new StallTimer();
+            timer.restart(nowNanos);
+            socket.attr(OF_SOCKET).set(timer);
+        }
+        if (timer.still(KernelSocket.transferredBytes(socket), bytes / MOVED_PART, nowNanos) >= STUCK_NANOS) {
+            stuckBytes += bytes;
+        }
+        return queues.receiveBytes();
+    }
+
+    /** Bytes that wait for the socket in the pipe of a {@link SplicedDirection}. */
+    private static long pipedBytes(Channel socket) {
+        ChannelOutboundBuffer waiting = socket.unsafe().outboundBuffer();
+        return waiting != null && waiting.current() instanceof FileRegion pipe ? pipe.count() - pipe.transferred() : 0;
+    }
+
+    /** Bytes of kernel memory in the sockets that are stuck. */
+    long stuckBytes() {
+        return stuckBytes;
+    }
+
+    /** Bytes that count for the client's share: what is stuck and, if the connection has stopped reading, what the applications hold. */
+    long shareBytes() {
+        return stuckBytes + (stopped ? (long) waitingResponses * APPLICATION_BYTES : 0);
+    }
+}

@@ -1,0 +1,118 @@
+package io.scrimplb.proxy.transport;
+
+import io.netty.channel.Channel;
+import io.netty.channel.unix.Socket;
+import io.netty.channel.unix.UnixChannel;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The options and statistics of a Linux TCP socket that Netty has no common names for. Only the channels of epoll and io_uring offer them. For
+ * any other channel, or a closed one, settings have no effect and all figures are 0. Each call is a system call on the channel's event loop.
+ */
+final class KernelSocket {
+    /**
+     * The kernel accepts no more data for a socket while this much has not been sent yet. Data that is on its way is not limited, so a distant
+     * peer loses no speed. Without this limit, a peer that stops reading leaves up to 4 MB in the socket.
+     */
+    private static final int MAX_UNSENT_BYTES = 64 * 1024;
+
+    /**
+     * Linux sizes a send buffer by the segment size, which is 64 KB on loopback. With smaller segments, a local application whose response is
+     * not read holds 0.6 MB instead of 4 MB. The kernel still passes many segments at once.
+     */
+    private static final int LOOPBACK_SEGMENT_BYTES = 7_000;
+
+    private static final int SOL_SOCKET = 1;
+    private static final int SO_MEMINFO = 55;
+    private static final int SOL_TCP = 6;
+    private static final int TCP_MAXSEG = 2;
+    private static final int TCP_WINDOW_CLAMP = 10;
+    private static final int TCP_INFO = 11;
+    private static final int TCP_NOTSENT_LOWAT = 25;
+
+    // Offsets in the array of SO_MEMINFO, and the size that is needed of it.
+    private static final int RMEM_ALLOC = 0;
+    private static final int WMEM_QUEUED = 20;
+    private static final int MEMINFO_BYTES = 24;
+
+    // Offsets in struct tcp_info, and the size that is needed of it.
+    private static final int BYTES_ACKED = 120;
+    private static final int BYTES_RECEIVED = 128;
+    private static final int NOTSENT_BYTES = 144;
+    private static final int MIN_RTT = 148;
+    private static final int INFO_BYTES = 152;
+
+    private static final Logger log = LoggerFactory.getLogger(KernelSocket.class);
+
+    /** Bytes of kernel memory in the two queues of a socket, as {@code ss -m} shows them. */
+    record Queues(int receiveBytes, int sendBytes) {}
+
+    private KernelSocket() {}
+
+    static boolean isAvailable(Channel channel) {
+        return channel instanceof UnixChannel;
+    }
+
+    /** Applies {@link #MAX_UNSENT_BYTES}. A listening socket passes it on to its connections. */
+    static void limitUnsent(Channel channel) {
+        set(channel, TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
+    }
+
+    /** Applies {@link #LOOPBACK_SEGMENT_BYTES} to a socket that has not connected yet. */
+    static void limitSegments(Channel channel) {
+        set(channel, TCP_MAXSEG, LOOPBACK_SEGMENT_BYTES);
+    }
+
+    /** Sets the largest window that the socket announces. It does not follow a receive buffer that is enlarged after connecting. */
+    static void setMaxWindow(Channel channel, int bytes) {
+        set(channel, TCP_WINDOW_CLAMP, bytes);
+    }
+
+    static Queues queues(Channel channel) {
+        ByteBuffer memory = get(channel, SOL_SOCKET, SO_MEMINFO, MEMINFO_BYTES);
+        return new Queues(memory.getInt(RMEM_ALLOC), memory.getInt(WMEM_QUEUED));
+    }
+
+    /** Bytes that have arrived from the peer, plus those that it has acknowledged. */
+    static long transferredBytes(Channel channel) {
+        ByteBuffer info = get(channel, SOL_TCP, TCP_INFO, INFO_BYTES);
+        return info.getLong(BYTES_ACKED) + info.getLong(BYTES_RECEIVED);
+    }
+
+    /** Bytes that the kernel has accepted and not sent yet. */
+    static int unsentBytes(Channel channel) {
+        return get(channel, SOL_TCP, TCP_INFO, INFO_BYTES).getInt(NOTSENT_BYTES);
+    }
+
+    /** The shortest round trip so far, in microseconds. */
+    static long roundTripMicros(Channel channel) {
+        return Integer.toUnsignedLong(
+                get(channel, SOL_TCP, TCP_INFO, INFO_BYTES).getInt(MIN_RTT));
+    }
+
+    private static void set(Channel channel, int option, int value) {
+        if (channel instanceof UnixChannel unix && unix.fd() instanceof Socket socket && socket.isOpen()) {
+            try {
+                socket.setIntOpt(SOL_TCP, option, value);
+            } catch (IOException | RuntimeException e) {
+                log.debug("could not set option {} of a socket: {}", option, e.getMessage());
+            }
+        }
+    }
+
+    private static ByteBuffer get(Channel channel, int level, int option, int bytes) {
+        ByteBuffer value = ByteBuffer.allocate(bytes).order(ByteOrder.nativeOrder());
+        if (channel instanceof UnixChannel unix && unix.fd() instanceof Socket socket && socket.isOpen()) {
+            try {
+                socket.getRawOpt(level, option, value);
+            } catch (IOException | RuntimeException e) {
+                log.debug("could not read option {} of a socket: {}", option, e.getMessage());
+            }
+        }
+        return value;
+    }
+}

@@ -1,0 +1,303 @@
+package io.scrimplb.proxy.behaviour;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.netty.channel.epoll.Epoll;
+import io.scrimplb.proxy.ProxyOptions.Transport;
+import io.scrimplb.proxy.partners.AcceptingSocket;
+import io.scrimplb.proxy.partners.EndpointExchange;
+import io.scrimplb.proxy.partners.H2Client;
+import io.scrimplb.proxy.partners.H2Frame;
+import io.scrimplb.proxy.partners.HttpEndpoint;
+import io.scrimplb.proxy.partners.QuicPeer;
+import io.scrimplb.proxy.partners.RawClient;
+import io.scrimplb.proxy.transport.MemoryBudget;
+import io.scrimplb.proxy.transport.MemoryBudget.Area;
+import io.scrimplb.testing.Part;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Assumptions;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Data that is stuck in socket buffers counts for the memory budget, and each client may cause only its share of that. */
+class KernelMemoryTest {
+    /** More than all buffers between an endpoint and a client take. */
+    private static final int LARGE = 16 << 20;
+
+    private static final int MANY = 150;
+    private static final int SMALL_BUFFER = 4096;
+
+    /** With its application's socket, each response that nobody reads counts as 600 KiB of 12 MiB. */
+    private static final int WITHIN_SHARE = 20;
+
+    private static final byte[] PIECE = new byte[64 * 1024];
+
+    @RegisterExtension
+    final ProxyFixture proxy = new ProxyFixture().loops(2);
+
+    private HttpEndpoint endpoint;
+
+    @BeforeEach
+    void serve() {
+        Assumptions.assumeTrue(Epoll.isAvailable(), "only Linux tells what a socket holds");
+        endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> {
+            boolean upgrades = exchange.target().equals("/socket");
+            int size = upgrades ? LARGE : Integer.parseInt(exchange.target().substring(1));
+            exchange.raw(
+                    upgrades
+                            ? switchingProtocols(exchange)
+                            : "HTTP/1.1 200 OK\r\nContent-Length: " + size + "\r\n\r\n");
+            write(exchange.out(), size);
+        }));
+    }
+
+    static String switchingProtocols(EndpointExchange exchange) throws IOException {
+        String key = exchange.head().value("Sec-WebSocket-Key") + "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
+        try {
+            byte[] digest = MessageDigest.getInstance("SHA-1").digest(key.getBytes(US_ASCII));
+            return "HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n"
+                    + "Sec-WebSocket-Accept: " + Base64.getEncoder().encodeToString(digest) + "\r\n\r\n";
+        } catch (NoSuchAlgorithmException e) {
+            throw new IOException(e);
+        }
+    }
+
+    static int openWebSocket(H2Client client) throws IOException {
+        return client.begin("CONNECT", "a.test", "/socket", ":protocol: websocket", "sec-websocket-version: 13");
+    }
+
+    private static void write(OutputStream out, int size) throws IOException {
+        for (int sent = 0; sent < size; sent += PIECE.length) {
+            out.write(PIECE, 0, Math.min(PIECE.length, size - sent));
+        }
+    }
+
+    private MemoryBudget budget() {
+        return proxy.server().memory();
+    }
+
+    private H2Client withoutWindow(int requests) {
+        H2Client client = proxy.with(H2Client.connect(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 0))
+                .keepingWindows();
+        try {
+            for (int i = 0; i < requests; i++) {
+                client.get("a.test", "/" + LARGE);
+            }
+        } catch (IOException evicted) {
+            // The proxy need not wait for the last request.
+        }
+        return client;
+    }
+
+    private RawClient reader() {
+        return proxy.with(RawClient.connect(proxy.web(), SMALL_BUFFER));
+    }
+
+    private void awaitCutDownTo(int connections) {
+        await().until(() -> budget().evicted() > 0 && endpoint.open() <= connections);
+    }
+
+    @EveryTransport
+    void aClientWithoutAWindowLosesItsResponsesAndAnotherIsServed(Transport transport) throws IOException {
+        proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
+        RawClient honest = proxy.client();
+
+        withoutWindow(64);
+
+        awaitCutDownTo(0);
+        assertThat(honest.get("a.test", "/5").status()).isEqualTo(200);
+    }
+
+    /** No connection exceeds the share alone, and neither do those of one event loop. */
+    @Test
+    void theShareCoversAllConnectionsOfAClient() {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+
+        for (int i = 0; i < 6; i++) {
+            withoutWindow(5);
+        }
+
+        await().until(() -> endpoint.requests() > WITHIN_SHARE);
+        awaitCutDownTo(WITHIN_SHARE);
+    }
+
+    @Test
+    void theShareCoversApplicationsBehindATunnel() {
+        proxy.throughTunnel().start(SpecBuilder.webTo(endpoint.address()));
+
+        withoutWindow(64);
+
+        awaitCutDownTo(0);
+    }
+
+    @Test
+    void theShareCoversWebSocketsOverHttp2() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        H2Client client = withoutWindow(0);
+
+        for (int i = 0; i <= WITHIN_SHARE; i++) {
+            openWebSocket(client);
+        }
+
+        awaitCutDownTo(0);
+    }
+
+    @Test
+    void theShareCoversHttp1ConnectionsThatStopReading() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+
+        for (int i = 0; i < MANY; i++) {
+            reader().head("GET /" + LARGE + " HTTP/1.1", "Host: a.test");
+        }
+
+        await().until(() -> budget().evicted() > 0);
+    }
+
+    /** Each response fits into the socket, so the proxy itself holds nothing, and could close the connection. */
+    @Test
+    void theShareCoversCompleteResponsesThatWaitInTheKernel() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+
+        for (int i = 0; i < 2 * MANY; i++) {
+            reader().head(
+                            "GET /60000 HTTP/1.1",
+                            "Host: a.test",
+                            "Connection: " + (i % 2 == 0 ? "close" : "keep-alive"));
+        }
+
+        await().until(() -> budget().evicted() > 0);
+    }
+
+    @Test
+    void theShareCoversRawTcp() {
+        AcceptingSocket source = proxy.with(AcceptingSocket.start(
+                "source", SMALL_BUFFER, (socket, number) -> write(socket.getOutputStream(), LARGE)));
+        proxy.start(SpecBuilder.tcpTo(source.address()));
+
+        for (int i = 0; i < MANY; i++) {
+            proxy.with(RawClient.connect(proxy.address("raw"), SMALL_BUFFER));
+        }
+
+        await().until(() -> budget().evicted() > 0);
+    }
+
+    @Test
+    void theShareCoversUploadsThatAnApplicationDoesNotRead() throws IOException {
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        proxy.with((AutoCloseable) () -> end.complete(null));
+        proxy.start(SpecBuilder.webTo(proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> end.join()))
+                .address()));
+        byte[] body = new byte[LARGE];
+
+        for (int i = 0; i < 40; i++) {
+            RawClient client = proxy.client().head("PUT / HTTP/1.1", "Host: a.test", "Content-Length: " + LARGE);
+            new Thread(() -> client.sendAsFarAsTaken(body), "upload").start();
+        }
+
+        await().until(() -> budget().evicted() > 0);
+    }
+
+    @Test
+    @Tag(Part.FLOODS)
+    void theShareCoversHttp3() throws Exception {
+        proxy.overHttp3();
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        QuicPeer client = proxy.with(new QuicPeer(proxy.address(SpecBuilder.WEB + "/http3"), "localhost"));
+
+        for (int i = 0; i < 40; i++) {
+            client.get("a.test", "/" + LARGE).stream().config().setAutoRead(false);
+        }
+
+        awaitCutDownTo(0);
+    }
+
+    @Test
+    void aTrustedProxyMayHoldMoreThanOneClient() {
+        proxy.start(SpecBuilder.webTo(endpoint.address()).trusted("127.0.0.0/8"));
+
+        withoutWindow(128);
+        withoutWindow(128);
+
+        await().until(() -> budget().used(Area.KERNEL) > MemoryBudget.CLIENT_SHARE_BYTES);
+        assertThat(budget().evicted()).isZero();
+    }
+
+    @Test
+    void aClientThatATrustedProxyNamesHasItsOwnShare() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()).trusted("127.0.0.0/8"));
+        H2Client client = proxy.with(H2Client.silent(proxy.web(), 0))
+                .raw("PROXY TCP4 192.0.2.1 127.0.0.1 1234 80\r\n".getBytes(US_ASCII))
+                .preface()
+                .send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, 0));
+
+        for (int i = 0; i <= WITHIN_SHARE; i++) {
+            client.get("a.test", "/" + LARGE);
+        }
+
+        awaitCutDownTo(0);
+    }
+
+    /** The downloads have been fast, so their buffers have grown. */
+    @Test
+    void aFewPausedDownloadsCountAndGoOn() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        int first = 1 << 20;
+        List<RawClient> videos = new ArrayList<>();
+        for (int i = 0; i < 6; i++) {
+            RawClient video = proxy.with(RawClient.connect(proxy.web(), PIECE.length));
+            video.head("GET /" + 4 * first + " HTTP/1.1", "Host: a.test").responseHead();
+            video.exactly(first);
+            videos.add(video);
+        }
+
+        await().until(() -> budget().used(Area.KERNEL) > 6L * PIECE.length);
+
+        for (RawClient video : videos) {
+            assertThat(video.exactly(3 * first)).hasSize(3 * first);
+        }
+        await().until(() -> budget().used(Area.KERNEL) == 0);
+    }
+
+    /** The connections in the pool have served fast downloads, and the browser then reads nothing for two seconds. */
+    @Test
+    @Tag(Part.TIMING)
+    void aBrowserWithAHundredLargeResponsesSurvivesAGap() throws IOException {
+        proxy.loops(1).start(SpecBuilder.webTo(endpoint.address()));
+        int size = 1 << 20;
+        H2Client browser = proxy.with(H2Client.small(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 6 << 20))
+                .send(H2Frame.windowUpdate(0, 1 << 30))
+                .keepingWindows();
+        List<RawClient> earlier = new ArrayList<>();
+        for (int i = 0; i < 40; i++) {
+            RawClient fast = proxy.client();
+            fast.head("GET /" + 2 * size + " HTTP/1.1", "Host: a.test").responseHead();
+            earlier.add(fast);
+        }
+        for (RawClient fast : earlier) {
+            fast.exactly(2 * size);
+        }
+        for (int i = 0; i < 100; i++) {
+            browser.get("a.test", "/" + size);
+        }
+
+        await().until(() -> budget().used(Area.KERNEL) > 4 << 20);
+
+        for (long read = 0; read < 100L * size; ) {
+            H2Frame frame = browser.next();
+            assertThat(frame.type()).isNotIn(H2Frame.RST_STREAM, H2Frame.GOAWAY);
+            read += frame.is(H2Frame.DATA) ? frame.payload().length : 0;
+        }
+        assertThat(budget().evicted()).isZero();
+    }
+}
