@@ -82,6 +82,10 @@ class Http2FlowTest {
             assertThat(client.fetch("a.test", "/quick").text()).isEqualTo("quick");
         }
         client.send(H2Frame.windowUpdate(slow, 4 << 20));
+        for (int read = 0; read < 3 << 20; ) {
+            H2Frame frame = client.next();
+            read += frame.is(H2Frame.DATA) && frame.stream() == slow ? frame.payload().length : 0;
+        }
         await("the stream that is read again").until(() -> sent.get() > standing + (2 << 20));
     }
 
