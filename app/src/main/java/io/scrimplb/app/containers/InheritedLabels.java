@@ -23,7 +23,10 @@ final class InheritedLabels {
                     Pattern.CASE_INSENSITIVE)
             .asMatchPredicate();
 
-    /** All but the labels that can hide a protection, because the container or the labels of other proxies would not be read. */
+    /**
+     * The labels that are read to find out whether the image adds protection. The excluded ones could hide protection, because they
+     * disable the container or take precedence over the labels of other proxies.
+     */
     private static final Predicate<String> MAY_PROTECT = Pattern.compile(
                     "^(scrimp\\.(domains?|enable)\\b|com\\.docker\\.)")
             .asPredicate()
@@ -37,8 +40,7 @@ final class InheritedLabels {
     static ContainerLabels read(Container container, Image image, Set<DockerConfig.Labels> kinds) {
         ContainerLabels all = ContainerLabels.read(container, kinds);
         if (image.failure().isPresent() && !all.isEmpty()) {
-            // The routes may be those of the image. They are closed only if leaving them to others could drop a
-            // protection.
+            // The routes may come from the image, so they are closed only if they may be protected.
             boolean closes = !all.problems().isEmpty() || !protection(all).isEmpty();
             return (closes ? all : ContainerLabels.NONE)
                     .refused(
@@ -60,7 +62,7 @@ final class InheritedLabels {
                     ? read
                     : read.refused(
                             container,
-                            "labels and variables of its image are ignored, also if the container repeats them;"
+                            "labels and variables of its image are ignored, even if the container repeats them;"
                                     + " give it labels of its own, or scrimp.enable=false, or " + REMEDY);
         }
         ContainerLabels inherited = ContainerLabels.read(keeping(container, image, MAY_PROTECT), kinds);
@@ -72,11 +74,11 @@ final class InheritedLabels {
                                 + " override them on the container with other values, or " + REMEDY);
     }
 
-    /** @param kept tells the inherited labels and variables that stay, each as {@code NAME=VALUE} */
+    /** @param kept selects the inherited labels and variables to keep, each given as {@code NAME=VALUE} */
     private static Container keeping(Container container, Image image, Predicate<String> kept) {
         Map<String, String> labels = keeping(container.labels(), image.labels(), kept);
-        // Compose writes the project and the service into the images that it builds, but further labels only into its
-        // containers.
+        // Compose also writes the project and service labels into the images that it builds. Its other labels appear
+        // only on containers, so they prove that Compose has created this one.
         boolean madeByCompose = keeping(container.labels(), image.labels(), any -> false).keySet().stream()
                 .anyMatch(
                         label -> label.startsWith(ContainerLabels.COMPOSE) && !ContainerLabels.SERVICE.contains(label));
@@ -102,8 +104,7 @@ final class InheritedLabels {
     private static List<FilterSpec> protection(ContainerLabels labels) {
         return labels.applications().stream()
                 .flatMap(application -> application.settings().filters().stream())
-                .filter(filter -> filter.protection() != FilterSpec.Protection.NONE
-                        || !filter.replacedHeaders().isEmpty())
+                .filter(FilterSpec::protects)
                 .toList();
     }
 }

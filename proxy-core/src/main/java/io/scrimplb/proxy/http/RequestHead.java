@@ -134,13 +134,7 @@ public final class RequestHead {
     /** A copy of a valid head that stays as it is when the next one is parsed. */
     public RequestHead copy() {
         RequestHead copy = new RequestHead();
-        LocalReply refusal = copy.parse(Arrays.copyOf(bytes, length), length, new LimitSpec(length, lines.count, 1));
-        if (refusal != null) {
-            throw new IllegalStateException(refusal.message());
-        }
-        copy.http2 = http2;
-        copy.http3 = http3;
-        copy.endsStream = endsStream;
+        parseInto(copy, Arrays.copyOf(bytes, length), length);
         // Normalising may have shortened the path.
         copy.targetStart = targetStart;
         copy.pathStart = pathStart;
@@ -162,17 +156,22 @@ public final class RequestHead {
             }
         }
         if (end < length) {
-            boolean wasHttp2 = http2;
-            boolean wasHttp3 = http3;
-            boolean endedStream = endsStream;
-            LocalReply refusal = parse(bytes, end, new LimitSpec(length, lines.count, 1));
-            if (refusal != null) {
-                throw new IllegalStateException(refusal.message());
-            }
-            http2 = wasHttp2;
-            http3 = wasHttp3;
-            endsStream = endedStream;
+            parseInto(this, bytes, end);
         }
+    }
+
+    /** Parses bytes that are known to be valid, and gives the target, which may be this head, the protocol of this head. */
+    private void parseInto(RequestHead target, byte[] head, int headLength) {
+        boolean wasHttp2 = http2;
+        boolean wasHttp3 = http3;
+        boolean endedStream = endsStream;
+        LocalReply refusal = target.parse(head, headLength, new LimitSpec(length, lines.count, 1));
+        if (refusal != null) {
+            throw new IllegalStateException(refusal.message());
+        }
+        target.http2 = wasHttp2;
+        target.http3 = wasHttp3;
+        target.endsStream = endedStream;
     }
 
     private int requestLine(int length) {

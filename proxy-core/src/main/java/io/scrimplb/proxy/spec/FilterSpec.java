@@ -21,6 +21,11 @@ public interface FilterSpec {
         return Protection.NONE;
     }
 
+    /** Whether an application may rely on it, because it has a {@link #protection} or {@linkplain #replacedHeaders replaces headers}. */
+    default boolean protects() {
+        return protection() != Protection.NONE || !replacedHeaders().isEmpty();
+    }
+
     /** Whether it also works for connections whose bytes are not read, as with raw TCP. */
     default boolean judgesConnections() {
         return false;

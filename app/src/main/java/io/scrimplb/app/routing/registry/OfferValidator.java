@@ -303,10 +303,8 @@ final class OfferValidator {
     boolean isProtected(String name, @Nullable String own) {
         List<FilterSpec> common = policy.defaults().settings().filters();
         return settings("", name, own, new ArrayList<>())
-                .map(settings -> settings.filters().stream()
-                        .anyMatch(filter -> !common.contains(filter)
-                                && (filter.protection() != FilterSpec.Protection.NONE
-                                        || !filter.replacedHeaders().isEmpty())))
+                .map(settings ->
+                        settings.filters().stream().anyMatch(filter -> filter.protects() && !common.contains(filter)))
                 .orElse(true);
     }
 
