@@ -90,8 +90,8 @@ public record Application(
     }
 
     /**
-     * Only its name and routes, which load balancers keep closed while nobody serves them. A backend announces that for a definition that
-     * it cannot use, and a load balancer tells its parents in this way which routes are protected.
+     * Returns a placeholder with only the name and the routes, which load balancers keep closed while nobody serves them. A backend
+     * announces a placeholder for each definition that it cannot use. A child announces one to its parents for each protected application.
      *
      * @param number makes its {@link #identity} unique in an announcement
      */

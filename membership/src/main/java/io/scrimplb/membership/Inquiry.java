@@ -13,7 +13,7 @@ public record Inquiry(long number, Question question, Application application) {
         /** What would happen if it stopped announcing it, and then asked {@link #REOPENING}. */
         REMOVING,
         /**
-         * Whether the paths of an application that it no longer announces are open. The load balancer opens them before it answers.
+         * Asks the load balancer to reopen the paths of an application that the member no longer announces, and to answer afterwards.
          * The application is {@linkplain Application#closed closed} if the member knows only its name.
          */
         REOPENING,

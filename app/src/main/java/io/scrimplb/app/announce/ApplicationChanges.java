@@ -302,7 +302,7 @@ public final class ApplicationChanges implements MembershipEvents {
             return List.of();
         }
         List<String> unanswered = List.of(
-                "no load balancer answers; if it was protected, its paths stay closed until you repeat this command");
+                "no load balancer answers; if the application was protected, its paths stay closed until you repeat this command");
         try {
             return canAskAbout(name) ? ask(Inquiry.Question.REOPENING, flag).notes() : unanswered;
         } catch (RefusedException silent) {

@@ -44,7 +44,7 @@ public record LoginConfig(String name, Kind kind, List<String> headers, List<Str
         return headers.stream().filter(name -> !isCredential(name)).toList();
     }
 
-    /** The other {@link #headers}. Clients log in with these, so only the applications on the login's domains do not get them. */
+    /** The {@link #headers} that carry credentials. Clients need them to log in elsewhere, so they are removed only on the login's domains. */
     public List<String> credentialHeaders() {
         return headers.stream().filter(LoginConfig::isCredential).toList();
     }

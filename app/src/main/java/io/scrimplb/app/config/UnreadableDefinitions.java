@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds the names, domains and paths in definitions that are not valid, so that their routes can be closed. It needs no correct syntax:
- * it ignores quotes, tolerates missing brackets and colons, and accepts misspelt keys. What it cannot make out is left out, so a text
+ * it ignores quotes, tolerates missing brackets and colons, and accepts misspelt keys. It skips what it cannot recognise, so a text
  * without a recognisable domain or path closes nothing.
  */
 public final class UnreadableDefinitions {

@@ -141,7 +141,7 @@ record ContainerLabels(
         return new ContainerLabels(List.of(), all, closed, service, joins);
     }
 
-    /** Unlike the name of the application, it cannot be the same for different services by chance. */
+    /** Identifies the Compose service, or else the container. Unlike application names, these identifiers cannot collide by chance. */
     private static String service(Container container) {
         return container.labels().containsKey(COMPOSE + "service")
                 ? SERVICE.stream()

@@ -133,7 +133,7 @@ final class ContainerTable {
             this.latest = latest;
         }
 
-        /** One with a wrong label counts too, and so does one that has a stand-in. */
+        /** Also counts a container that has an invalid label, or for which another service stands in. */
         boolean hasContainerOfOwner() {
             return Stream.concat(entries.stream(), candidates.stream().map(Candidate::entry))
                     .anyMatch(entry -> entry.labels.service().equals(owner));

@@ -50,7 +50,7 @@ public final class EndpointProblems {
     private static Problem surplus(Endpoint endpoint) {
         String application = endpoint.key().upstream();
         String message = endpoint.shown() + " sent surplus bytes after the end of a response, which another client"
-                + " could have received. Its connections are not reused until that has not happened for "
+                + " could have received. Its connections will not be reused for the next "
                 + EndpointState.SURPLUS_MEMORY.toMinutes() + " minutes. Fix the application: Content-Length must count"
                 + " bytes and not characters, a response to HEAD must have no body, and the body of each request must"
                 + " be read. Until then, set reuse-connections: false for it";

@@ -147,7 +147,12 @@ final class DestinationCheck {
         return siblings;
     }
 
-    /** While either application has no endpoint, its program is not known. The other one then counts if it closes a part of this one's site. */
+    /**
+     * Whether another application leads to the same program. That is unknown while either has no endpoint. It is then assumed if the other
+     * application's route lies inside this application's site.
+     *
+     * @param ofSite the route for the root of that site
+     */
     private boolean isSibling(Route other, @Nullable Route ofSite) {
         if (isOwn(other)) {
             return false;

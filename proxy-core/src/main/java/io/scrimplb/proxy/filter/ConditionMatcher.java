@@ -136,7 +136,7 @@ final class ConditionMatcher {
         return fitsSuffix(path) ? null : "suffixes";
     }
 
-    /** The same for the prefixes and exact paths, and one {@linkplain RequestPath#anyReading reading} of a path. */
+    /** The key of the prefixes or exact paths if one {@linkplain RequestPath#anyReading reading} of a path does not fit them; else null. */
     @Nullable
     String mismatch(String path) {
         if (!fitsPrefix(path)) {

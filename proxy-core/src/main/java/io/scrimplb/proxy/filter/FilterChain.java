@@ -41,10 +41,10 @@ public final class FilterChain {
     /** The same for their suffixes, which are compared with every segment of a path. */
     static final int MAX_SUFFIXES = 128;
 
-    /** The same for the paths in their conditions times the rewrites, because protection follows each path through each rewrite. */
+    /** Limit for the number of protected paths times the number of rewrites, because each path is followed through each rewrite. */
     static final int MAX_REWRITTEN_PATHS = 4096;
 
-    /** The place of a request that has passed all filters. A route without filters has null instead. */
+    /** What remains for a request that has passed all filters of its route. A route without filters has null instead. */
     public static final FilterChain EMPTY = new FilterChain(List.of(), List.of());
 
     /** Stands for each answer that closes a path. Its status and text do not matter to the application. */

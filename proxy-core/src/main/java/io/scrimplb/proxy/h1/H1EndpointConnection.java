@@ -72,7 +72,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
     /** Whether this connection has added {@code Connection: close} to the request, because its endpoint sends surplus bytes. */
     private boolean distrusted;
 
-    /** Whether the last exchange ended so that the endpoint has no reason to send more. Further bytes are then its fault. */
+    /** Whether the last request and its response were both complete, so that any further bytes count as surplus. */
     private boolean finished;
 
     /** Set while the end of a response is reported on an encrypted connection. The TLS engine may still hold bytes that follow it. */

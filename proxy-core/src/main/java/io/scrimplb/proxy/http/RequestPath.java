@@ -28,7 +28,7 @@ public final class RequestPath {
 
     /** The reply if the readings of a path would select different routes or filters. */
     public static final LocalReply AMBIGUOUS = LocalReply.ambiguousPath(
-            "the path has a semicolon, a backslash or an encoded separator where it selects an application or a filter");
+            "servers read this path in different ways; remove semicolons, backslashes and unnecessary percent-encoding from it");
 
     /** Characters that end a segment or the path for some programs. */
     public static final String SEPARATORS = "/\\;?#";
@@ -36,7 +36,7 @@ public final class RequestPath {
     /** A path with more readings counts as ambiguous. A file name that contains every punctuation mark has about 30. */
     private static final int MAX_READINGS = 64;
 
-    /** The same for a path whose readings together are longer than this plus four times the path. It bounds the work for a long path. */
+    /** A path also counts as ambiguous if its readings together are longer than this plus four times the path. This bounds the work. */
     private static final int MAX_READING_BYTES = 16 * 1024;
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
@@ -57,8 +57,7 @@ public final class RequestPath {
             path -> before(path, ";"),
             // Windows and the URL Standard.
             path -> path.replace('\\', '/'),
-            // A program that parses the path as a URL finds a host, a query or a fragment in it. For C, it ends at a
-            // NUL.
+            // A URL parser may find a host, a query or a fragment in the path. A C string ends at a NUL.
             path -> path.startsWith("//") ? orRoot(AUTHORITY.matcher(path).replaceFirst("")) : path,
             path -> before(path, "?#\0"),
             // Windows and older versions of Spring.
@@ -187,8 +186,7 @@ public final class RequestPath {
         if (isPlain(text.getBytes(ISO_8859_1), 0, text.length())) {
             return List.of(text);
         }
-        // The paths of the configuration are not encoded, so bytes that mean the same to all programs are always
-        // decoded.
+        // Configured paths are not encoded, so every reading has the unambiguous escapes decoded.
         List<String> found = new ArrayList<>();
         found.add(decode(text, b -> !isUnreserved(b) && b != '%' && SEPARATORS.indexOf(b) < 0));
         int bytesLeft = MAX_READING_BYTES + 4 * text.length();

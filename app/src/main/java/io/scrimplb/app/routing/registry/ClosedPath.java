@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param removed whether it was written by {@code scrimp remove}
  */
 public record ClosedPath(String name, Claims rights, List<Place> places, long stampMillis, boolean removed) {
-    /** So many characters of names, domains, paths and rights count as one more route. */
+    /** Number of characters in names, domains, paths and rights that count as one additional route towards the limits. */
     private static final int CHARS_PER_ROUTE = 100;
 
     /** Of two entries with the same stamp, the one that closes more counts. */

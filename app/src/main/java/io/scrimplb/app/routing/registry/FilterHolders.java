@@ -25,8 +25,7 @@ record FilterHolders(List<Offer> offers) {
             return offer.byEndpoint().stream().anyMatch(entry -> admits(decisive, entry));
         }
         if (offer.isChild()) {
-            // A child applies its filters itself. Only a rewrite could lead to something there that it has not
-            // announced.
+            // A child applies its own filters. Only a rewrite could reach a path that it has not announced.
             return decisive.filters().stream()
                     .filter(filter -> filter.unconditional() instanceof RewriteSpec)
                     .allMatch(offer.filters()::contains);

@@ -118,8 +118,7 @@ public final class CredentialStore implements Feature {
         if (!digest.equals(Long.toString(table.digest()))) {
             sendAll(List.of(from.id()));
         }
-        // After an answer that differs, a part of it was lost or the sender lacked revocations. The next comparison
-        // tells.
+        // An answer is never answered. If its revocations differ from ours, the next comparison asks again.
         if (!digest.startsWith(ANSWERED)) {
             digests.send(from.id(), answered());
         }
