@@ -98,7 +98,10 @@ public final class IdentityHeaders {
             "X-Forwarded-URL",
             "X-Forwarded-Path",
             "X-Replaced-Path",
-            "X-Envoy-Original-Path");
+            "X-Envoy-Original-Path",
+            // Gunicorn and WSGI middleware remove this prefix from the path.
+            "SCRIPT_NAME",
+            "X-Script-Name");
 
     /** Only the well-known headers. */
     public static final IdentityHeaders WELL_KNOWN = new IdentityHeaders(List.of());

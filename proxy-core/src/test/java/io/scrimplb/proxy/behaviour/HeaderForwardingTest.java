@@ -57,6 +57,9 @@ class HeaderForwardingTest {
                 "X-Original-URL: /forged",
                 "X_Rewrite_Url: /forged",
                 "X-Forwarded-Uri: /forged",
+                "SCRIPT_NAME: /forged",
+                "Script-Name: /forged",
+                "X-Script-Name: /forged",
                 "Remote-User: forged again");
 
         assertThat(head.raw()).doesNotContain("forged").contains("x-before: 1\r\nremote-user-agent: 2\r\n");
