@@ -25,6 +25,7 @@ import io.scrimplb.proxy.transport.HostSilence;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.ReceiveWindow;
 import io.scrimplb.proxy.transport.SplicedBody;
+import io.scrimplb.proxy.transport.UnreadInput;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import io.scrimplb.proxy.upstream.PendingConnection;
 import java.io.IOException;
@@ -389,8 +390,13 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             // A distrusted endpoint closes because it was asked to. Surplus bytes must still count against it.
             keepAlive = head.keepAlive() || distrusted;
             state = State.BODY;
+            boolean announcesBody = head.lines.contentLength != 0 && head.status != 204 && head.status != 304;
             current.response().head(head, body);
             if (body.done() && exchange == current) {
+                if (announcesBody && channel != null) {
+                    // This answers HEAD, and many applications send the body anyway, in a second write.
+                    UnreadInput.solicit(channel);
+                }
                 responseEnded(current, in.isReadable());
             }
         }

@@ -3,14 +3,22 @@ package io.scrimplb.proxy.transport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
 import io.netty.channel.RecvByteBufAllocator;
+import io.netty.channel.epoll.EpollChannelOption;
+import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.AbstractNioChannel;
+import io.netty.channel.socket.nio.NioChannelOption;
+import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
+import io.netty.channel.uring.IoUringChannelOption;
+import io.netty.channel.uring.IoUringSocketChannel;
 import io.netty.util.UncheckedBooleanSupplier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
+import jdk.net.ExtendedSocketOptions;
 
 /**
  * Looks for input that has arrived on a connection, but that the event loop has not read yet. A connection must have none when it gets
@@ -49,6 +57,25 @@ public final class UnreadInput {
                     .fireChannelReadComplete();
         }
         return length == 0;
+    }
+
+    /**
+     * Makes the peer send the input that it holds back. A server without {@code TCP_NODELAY} keeps a small write until its previous one is
+     * acknowledged (RFC 9293, 3.7.4), and Linux delays that acknowledgement until the next request. The bytes would then always arrive just
+     * too late for {@link #isAbsent}. Costs a system call and a packet. Does nothing for a tunnel, or on other systems.
+     */
+    public static void solicit(Channel channel) {
+        try {
+            if (channel instanceof EpollSocketChannel) {
+                channel.config().setOption(EpollChannelOption.TCP_QUICKACK, true);
+            } else if (channel instanceof IoUringSocketChannel) {
+                channel.config().setOption(IoUringChannelOption.TCP_QUICKACK, true);
+            } else if (channel instanceof NioSocketChannel) {
+                channel.config().setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_QUICKACK), true);
+            }
+        } catch (ChannelException justClosed) {
+            // A closed connection is not reused.
+        }
     }
 
     /** Returns the number of bytes that were read into {@link #found}, or -1 if the connection has ended. */

@@ -35,6 +35,7 @@ public final class CarelessEndpoint implements AutoCloseable {
     private final List<Request> requests = new CopyOnWriteArrayList<>();
     private final AcceptingSocket accepting;
     private volatile Answer answer;
+    private volatile boolean noDelay = true;
 
     /** @param tls null for clear text */
     public CarelessEndpoint(SSLContext tls) {
@@ -64,6 +65,11 @@ public final class CarelessEndpoint implements AutoCloseable {
         }
     }
 
+    /** On later connections, holds back a small write until the previous one is acknowledged, as sockets do by default. */
+    public void useNaglesAlgorithm() {
+        noDelay = false;
+    }
+
     /** The requests of clients, in the order of their arrival. */
     public List<Request> requests() {
         return requests;
@@ -79,6 +85,7 @@ public final class CarelessEndpoint implements AutoCloseable {
     }
 
     private void serve(Socket plain, int connection) throws IOException {
+        plain.setTcpNoDelay(noDelay);
         Socket socket = plain;
         if (tls != null) {
             SSLSocket secure = (SSLSocket) tls.getSocketFactory().createSocket(plain, null, plain.getPort(), true);
