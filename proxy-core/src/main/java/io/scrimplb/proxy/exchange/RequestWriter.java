@@ -112,7 +112,7 @@ public final class RequestWriter {
 
     private static void target(RequestHead head, @Nullable RewrittenTarget rewritten, HeadBuffer out) {
         String path = rewritten == null ? null : rewritten.path();
-        int end = rewritten == null || rewritten.keepsQuery() ? head.targetEnd : head.pathEnd;
+        int end = rewritten != null && rewritten.isPreflight() ? head.pathEnd : head.targetEnd;
         if (path != null) {
             out.put(path.getBytes(StandardCharsets.ISO_8859_1));
             out.put(head.bytes, head.pathEnd, end);

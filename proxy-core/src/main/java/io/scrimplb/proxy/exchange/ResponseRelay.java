@@ -48,11 +48,15 @@ public final class ResponseRelay {
     /** Forwards an interim response (1xx). Some applications send many of them to show that they are still working. */
     public void interim(ResponseHead head) {
         progress.interim();
-        if (facts.modern) {
+        if (facts.modern && !isPreflight()) {
             facts.responseEdits.dropReserved(head.lines);
             exchange.client().interim(head);
             written();
         }
+    }
+
+    private boolean isPreflight() {
+        return facts.rewritten != null && facts.rewritten.isPreflight();
     }
 
     /**
@@ -178,12 +182,13 @@ public final class ResponseRelay {
         search.attempt().end(Outcome.ANSWERED);
         search.giveBack(
                 connection, reusable && request.done() && !answeredEarly, facts.connectionLogin, exchange.client());
+        byte[] passed = isPreflight() ? new byte[0] : trailers;
         ResponsePipeline stages = facts.stages;
         if (stages == null || !stages.transforms()) {
-            exchange.client().responseEnd(trailers);
+            exchange.client().responseEnd(passed);
             exchange.finish(null);
         } else if (transform(stages, Unpooled.EMPTY_BUFFER, Step.FINISH)) {
-            exchange.client().responseEnd(stages.end(trailers, exchange.client()));
+            exchange.client().responseEnd(stages.end(passed, exchange.client()));
             exchange.finish(null);
         }
     }

@@ -22,6 +22,9 @@ final class ConditionMatcher {
     /** A segment with this end is a script, which gets the rest of the path as an argument. */
     private static final String SCRIPT = ".php";
 
+    /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
+    private static final String FRONT_CONTROLLER = "/index.php/";
+
     private final Condition condition;
     private final List<String> prefixes;
     private final List<String> exactPaths;
@@ -139,6 +142,14 @@ final class ConditionMatcher {
     /** The key of the prefixes or exact paths if one {@linkplain RequestPath#anyReading reading} of a path does not fit them; else null. */
     @Nullable
     String mismatch(String path) {
+        String mismatch = mismatchAsWritten(path);
+        int script = lenient && mismatch != null ? path.indexOf(FRONT_CONTROLLER) : -1;
+        return script < 0
+                ? mismatch
+                : mismatchAsWritten(path.substring(0, script + 1) + path.substring(script + FRONT_CONTROLLER.length()));
+    }
+
+    private @Nullable String mismatchAsWritten(String path) {
         if (!fitsPrefix(path)) {
             return "paths";
         }

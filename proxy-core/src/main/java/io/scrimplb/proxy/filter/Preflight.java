@@ -45,7 +45,7 @@ final class Preflight implements RequestFilter {
     @Override
     public @Nullable LocalReply apply(FilteredRequest filtered) {
         ParsedRequest request = ParsedRequest.of(filtered);
-        if (request.rewrite().dropQuery()) {
+        if (request.rewrite().markPreflight()) {
             request.explain(() -> "the application gets no query, and the client only the status and the CORS headers");
             REQUEST_EDITS.forEach(request::editRequest);
             request.limitBody(0);

@@ -25,7 +25,7 @@ public final class RewrittenTarget implements ResponseStage {
     private final String authority;
     private @Nullable String host;
     private @Nullable String path;
-    private boolean keepsQuery = true;
+    private boolean preflight;
 
     /** The prefix as the application knows it, and as the client does. Without a slash at the end; null if none was replaced. */
     private @Nullable String inside;
@@ -48,14 +48,15 @@ public final class RewrittenTarget implements ResponseStage {
         return path;
     }
 
-    public boolean keepsQuery() {
-        return keepsQuery;
+    /** Whether the request is a {@link Preflight}. The application then gets no query, and the client no interim response or trailer. */
+    public boolean isPreflight() {
+        return preflight;
     }
 
-    /** Keeps the query from the application, and returns whether this is the first call. */
-    boolean dropQuery() {
-        boolean first = keepsQuery;
-        keepsQuery = false;
+    /** Makes the request a {@link #isPreflight preflight}, and returns whether this is the first call. */
+    boolean markPreflight() {
+        boolean first = !preflight;
+        preflight = true;
         return first;
     }
 

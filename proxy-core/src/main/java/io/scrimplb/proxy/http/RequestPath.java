@@ -36,12 +36,13 @@ public final class RequestPath {
     /** A path with more readings counts as ambiguous. A file name that contains every punctuation mark has about 30. */
     private static final int MAX_READINGS = 64;
 
-    /** A path also counts as ambiguous if its readings together are longer than this plus four times the path. This bounds the work. */
-    private static final int MAX_READING_BYTES = 16 * 1024;
+    /** A path also counts as ambiguous if its readings other than the first are together longer than this. This bounds the work. */
+    private static final int MAX_READING_BYTES = 48 * 1024;
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
     private static final Pattern PARAMETERS = Pattern.compile(";[^/]*");
     private static final Pattern AUTHORITY = Pattern.compile("^//+[^/]*");
+    private static final String OVERLONG_STARTS = "\u00c0\u00c1\u00e0\u00f0";
     private static final Pattern OVERLONG =
             Pattern.compile("(?:[\\xc0\\xc1]|(?:\\xe0|\\xf0\\x80)[\\x80\\x81])[\\x80-\\xbf]");
 
@@ -53,7 +54,7 @@ public final class RequestPath {
             RequestPath::mergeSlashes,
             RequestPath::removeDotSegments,
             // Servlet containers remove parameters, and some routers stop at the first one.
-            path -> PARAMETERS.matcher(path).replaceAll(""),
+            path -> path.contains(";") ? PARAMETERS.matcher(path).replaceAll("") : path,
             path -> before(path, ";"),
             // Windows and the URL Standard.
             path -> path.replace('\\', '/'),
@@ -189,7 +190,7 @@ public final class RequestPath {
         // Configured paths are not encoded, so every reading has the unambiguous escapes decoded.
         List<String> found = new ArrayList<>();
         found.add(decode(text, b -> !isUnreserved(b) && b != '%' && SEPARATORS.indexOf(b) < 0));
-        int bytesLeft = MAX_READING_BYTES + 4 * text.length();
+        int bytesLeft = MAX_READING_BYTES;
         for (int i = 0; i < found.size(); i++) {
             for (UnaryOperator<String> step : STEPS) {
                 String next = step.apply(found.get(i));
@@ -296,11 +297,13 @@ public final class RequestPath {
         }
         StringBuilder kept = new StringBuilder(path.length());
         boolean endsWithDots = false;
-        for (String segment : path.substring(1).split("/", -1)) {
-            endsWithDots = segment.equals(".") || segment.equals("..");
+        for (int slash = 0, end; slash < path.length(); slash = end) {
+            end = segmentEnd(path, slash + 1);
+            boolean isParent = end - slash == 3 && path.startsWith("/..", slash);
+            endsWithDots = isParent || (end - slash == 2 && path.startsWith("/.", slash));
             if (!endsWithDots) {
-                kept.append('/').append(segment);
-            } else if (segment.equals("..")) {
+                kept.append(path, slash, end);
+            } else if (isParent) {
                 kept.setLength(Math.max(0, kept.lastIndexOf("/")));
             }
         }
@@ -309,15 +312,33 @@ public final class RequestPath {
 
     /** Removes blanks and control characters from both ends of each segment. */
     private static String trimSegments(String path) {
-        String[] segments = path.split("/", -1);
-        for (int i = 0; i < segments.length; i++) {
-            segments[i] = segments[i].trim();
+        StringBuilder trimmed = new StringBuilder(path.length());
+        for (int slash = 0, end; slash < path.length(); slash = end) {
+            end = segmentEnd(path, slash + 1);
+            int from = slash + 1;
+            int to = end;
+            while (from < to && path.charAt(from) <= ' ') {
+                from++;
+            }
+            while (from < to && path.charAt(to - 1) <= ' ') {
+                to--;
+            }
+            trimmed.append('/').append(path, from, to);
         }
-        return String.join("/", segments);
+        return trimmed.toString();
+    }
+
+    /** A client can send thousands of segments, so they are found by their indexes and not made into strings. */
+    private static int segmentEnd(String path, int start) {
+        int slash = path.indexOf('/', start);
+        return slash < 0 ? path.length() : slash;
     }
 
     /** The last two bytes of an overlong sequence hold the seven bits of an ASCII character. */
     private static String shortenUtf8(String path) {
+        if (before(path, OVERLONG_STARTS).length() == path.length()) {
+            return path;
+        }
         return OVERLONG.matcher(path).replaceAll(match -> {
             int ascii = (path.charAt(match.end() - 2) & 1) << 6 | (path.charAt(match.end() - 1) & 0x3f);
             // The backslash makes the character literal in a replacement.
@@ -327,12 +348,12 @@ public final class RequestPath {
 
     /** The part of a path before the first of some characters. */
     private static String before(String path, String ends) {
-        for (int i = 0; i < path.length(); i++) {
-            if (ends.indexOf(path.charAt(i)) >= 0) {
-                return path.substring(0, i);
-            }
+        int first = path.length();
+        for (int i = 0; i < ends.length(); i++) {
+            int at = path.indexOf(ends.charAt(i));
+            first = at < 0 ? first : Math.min(first, at);
         }
-        return path;
+        return path.substring(0, first);
     }
 
     private static String orRoot(String path) {

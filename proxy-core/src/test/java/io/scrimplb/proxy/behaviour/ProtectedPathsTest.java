@@ -2,9 +2,12 @@ package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.proxy.behaviour.ConditionTest.condition;
 import static io.scrimplb.proxy.behaviour.ConditionTest.when;
+import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.scrimplb.proxy.filter.FilterChain;
+import io.scrimplb.proxy.partners.CarelessEndpoint;
 import io.scrimplb.proxy.partners.H2Client;
 import io.scrimplb.proxy.partners.HttpEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
@@ -23,6 +26,7 @@ import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.io.IOException;
+import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -119,6 +123,29 @@ class ProtectedPathsTest {
                         .fetch("a.test", sent)
                         .text())
                 .isEqualTo(got);
+    }
+
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        when paths=/admin      | /index.php/admin/users | 403
+        when exact=/login      | /index.php/login       | 403
+        when paths=/shop/admin | /shop/index.php/admin  | 403
+        when paths=/admin      | /index.php/news/admin  | /index.php/news/admin
+        unless paths=/api      | /index.php/api         | 403
+        """)
+    void aPathIsAlsoProtectedBelowTheFrontControllerOfPhp(String rule, String sent, String got) throws IOException {
+        start(protection(rule));
+
+        assertThat(outcome(sent)).isEqualTo(got);
+    }
+
+    @Test
+    void aLongUrlInsideAPathIsNotAmbiguous() throws IOException {
+        String target = "/api/resize/https%3A%2F%2Fb.test%2Fa%2520b%2F" + "a".repeat(1500)
+                + ".jpg%3Fw%3D1%26from%3Dhttps%253A%252F%252Fc.test%252Fd";
+        start(unless("paths=/api"));
+
+        assertThat(outcome(target)).isEqualTo(target);
     }
 
     @ParameterizedTest
@@ -307,6 +334,27 @@ class ProtectedPathsTest {
         assertThat(response.head().all("Set-Cookie")).isEmpty();
         assertThat(response.head().all("Location")).isEmpty();
         assertThat(received).contains("/admin.php").doesNotContain("/admin.php?delete=1");
+    }
+
+    @Test
+    void aPreflightGetsNeitherEarlyHintsNorATrailer() throws IOException {
+        CarelessEndpoint talkative = proxy.with(new CarelessEndpoint(null));
+        talkative.answer(
+                "HTTP/1.1 103 Early Hints\r\nLink: </private>\r\n\r\n"
+                        + "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX-Note: private\r\n\r\n",
+                "");
+        proxy.start(SpecBuilder.webTo(talkative.address()).filters(unless("methods=OPTIONS")));
+
+        try (Socket client = new Socket(proxy.web().getAddress(), proxy.web().getPort())) {
+            client.setSoTimeout(PATIENCE_MILLIS);
+            String request = "OPTIONS " + CarelessEndpoint.FAULTY
+                    + " HTTP/1.1\r\nHost: a.test\r\nTE: trailers\r\nConnection: close\r\n\r\n";
+            client.getOutputStream().write(request.getBytes(US_ASCII));
+
+            assertThat(new String(client.getInputStream().readAllBytes(), US_ASCII))
+                    .contains("HTTP/1.1 200")
+                    .doesNotContain("private");
+        }
     }
 
     @Test
