@@ -28,13 +28,17 @@ class HeldBackSurplusTest {
         RawClient client = proxy.client();
         // Linux delays acknowledgements only on a connection that is in regular use.
         for (int i = 0; i < 30; i++) {
-            client.send("HEAD / HTTP/1.1\r\nHost: a.test\r\n\r\n").response("HEAD");
+            assertThat(responseAfterHead(client, "")).isEqualTo("/mine");
         }
-        endpoint.answer("HTTP/1.1 200 OK\r\nContent-Length: " + FORGED.length() + "\r\n\r\n", FORGED);
 
+        assertThat(responseAfterHead(client, FORGED)).isEqualTo("/mine");
+    }
+
+    /** Sends HEAD, to which the endpoint adds a body in a second write, and returns the response to the next request. */
+    private String responseAfterHead(RawClient client, String body) throws IOException {
+        endpoint.answer("HTTP/1.1 200 OK\r\nContent-Length: " + FORGED.length() + "\r\n\r\n", body);
         client.send("HEAD " + FAULTY + " HTTP/1.1\r\nHost: a.test\r\n\r\n").response("HEAD");
         endpoint.finishAnswer();
-
-        assertThat(client.get("a.test", "/mine").text()).isEqualTo("/mine");
+        return client.get("a.test", "/mine").text();
     }
 }
