@@ -21,6 +21,9 @@ public final class PlacementAnswers implements MembershipEvents {
     /** Members whose question waits for the control thread. Each can have 60 kB, and a token can bring many members. */
     private static final int MAX_WAITING = 32;
 
+    private static final String FAILED =
+            "the paths were not reopened, because of a bug; please report the error in the log of the load balancer";
+
     private final Set<String> waiting = ConcurrentHashMap.newKeySet();
     private final ControlLoop control;
     private final ClosedPathService closedPaths;
@@ -67,9 +70,11 @@ public final class PlacementAnswers implements MembershipEvents {
                         .thenApply(stored -> stored.missing().isEmpty() ? List.of() : List.of(stored.message()));
         var unused = notes.whenComplete((lines, failure) -> {
             waiting.remove(member.id());
-            if (lines != null) {
-                answers.accept(member.id(), new Placement(inquiry.number(), Placement.State.FREE, List.of(), lines));
-            }
+            answers.accept(
+                    member.id(),
+                    failure == null
+                            ? new Placement(inquiry.number(), Placement.State.FREE, List.of(), lines)
+                            : new Placement(inquiry.number(), Placement.State.REFUSED, List.of(), List.of(FAILED)));
         });
     }
 

@@ -80,12 +80,18 @@ public final class Replicator<M> implements AutoCloseable {
      *
      * @param own why the change is not on this load balancer's disk; empty once it is
      * @param limit for all answers
-     * @return completed on any thread, when all load balancers in the cluster have answered or the time is over
+     * @return completed on any thread, when all load balancers in the cluster have answered or the time is over. Fails if {@code own} does
      */
     public CompletableFuture<Replication> replicate(M change, CompletableFuture<Optional<String>> own, Duration limit) {
         Write write = new Write(new Numbered<>(numbers.incrementAndGet(), change));
         writes.put(write.change.number(), write);
-        var unused = own.thenAccept(failure -> write.answered(SELF, failure.orElse("")));
+        var unused = own.whenComplete((failure, thrown) -> {
+            if (thrown == null) {
+                write.answered(SELF, failure.orElse(""));
+            } else {
+                write.result.completeExceptionally(thrown);
+            }
+        });
         write.send(limit);
         return write.result;
     }
