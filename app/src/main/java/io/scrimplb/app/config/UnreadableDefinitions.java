@@ -41,8 +41,21 @@ public final class UnreadableDefinitions {
     private static final String PATHS = "paths";
     private static final String LISTEN_PORT = "listen-port";
 
-    private static final Map<String, String> SYNONYMS =
-            Map.of("domain", DOMAINS, "host", DOMAINS, "hosts", DOMAINS, "path", PATHS, "prefix", PATHS);
+    private static final Map<String, String> SYNONYMS = Map.of(
+            "domain",
+            DOMAINS,
+            "host",
+            DOMAINS,
+            "hosts",
+            DOMAINS,
+            "hostname",
+            DOMAINS,
+            "server_name",
+            DOMAINS,
+            "path",
+            PATHS,
+            "prefix",
+            PATHS);
 
     /** What a misspelt key of an application may stand for. */
     private static final List<String> KEYS = Stream.of(
@@ -209,10 +222,14 @@ public final class UnreadableDefinitions {
             case "protocol" -> protocol = protocol.or(() -> parse(ApplicationSchema.PROTOCOL_NAME, value));
             case PATHS -> takePath(value);
             case DOMAINS -> {
-                // It may be written as a URL.
+                // It may be written as a URL, or have a port or the punctuation of another syntax around it.
                 String[] parts = value.replaceFirst("^[a-z]+://", "").split("/", 2);
-                parse(NetworkTypes.DOMAIN, parts[0].replaceFirst(":[0-9]*$", ""))
-                        .ifPresent(domains::add);
+                String host = parts[0].replaceFirst("[:@][0-9]*$", "");
+                for (String word : host.split("[^\\p{L}\\p{N}*._-]+", -1)) {
+                    if (word.contains(".") || word.equals(host)) {
+                        parse(NetworkTypes.DOMAIN, word).ifPresent(domains::add);
+                    }
+                }
                 if (parts.length > 1 && !parts[1].isEmpty()) {
                     takePath("/" + parts[1]);
                 }

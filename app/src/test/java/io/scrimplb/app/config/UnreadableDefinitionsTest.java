@@ -49,6 +49,11 @@ class UnreadableDefinitionsTest {
                 "name: admin\ndomains: [a.test\nport: 80\n\tpaths: /admin",
                 "name: admin\nport: 80\n  domains: a.test\npaths:/admin\nhealth:\n  path: /up",
                 "name: admin\nfilters:\n  - auth: x\n    when:\n      paths: [/api]\ndomains: a.test\npaths: /admin",
+                "name: admin\ndomains: a.test;\npaths: /admin;",
+                "name: admin\ndomains: Host(`a.test`)\npaths: /admin",
+                "name: admin\ndomains: \u201ca.test\u201d\npaths: /admin",
+                "name: admin\ndomains: a.test@443\npaths: /admin",
+                "name: admin\nserver_name: a.test\npaths: /admin",
                 "{name: admin, domains: a.test, paths: /admin, filters: [{alow: x}]}"
             })
     void findsTheRoutesInBrokenYaml(String text) {
