@@ -23,6 +23,7 @@ import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.EndpointSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.ProxySpec;
+import io.scrimplb.proxy.spec.RouteSpec;
 import io.scrimplb.proxy.spec.SpecProblem;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.io.IOException;
@@ -187,6 +188,24 @@ final class ActiveConfigTest {
                 .isEmpty();
         assertThat(config.newProblems(faulty, with(faulty, "applications/blog", "{'newer':2}")))
                 .hasSize(1);
+    }
+
+    @Test
+    void aStaticBackendThatCannotBeReadIsClosedUntilItIsCorrected() {
+        String document = "{'addresses':['10.0.0.8:1'],'domains':['old.test'],'paths':['/admin']%s}";
+
+        config.use(with(Configuration.EMPTY, "static-backends/admin", document.formatted(",'newer':1")));
+        await().untilAsserted(() -> assertThat(applied.routes())
+                .extracting(RouteSpec::upstream)
+                .containsExactly("legacy", "scrimp:closed"));
+
+        config.use(with(Configuration.EMPTY, "static-backends/admin", document.formatted("")));
+        await().untilAsserted(() ->
+                assertThat(applied.routes()).extracting(RouteSpec::upstream).containsExactly("legacy", "admin"));
+
+        config.use(Configuration.EMPTY);
+        await().untilAsserted(() ->
+                assertThat(applied.routes()).extracting(RouteSpec::upstream).containsExactly("legacy"));
     }
 
     @Test
