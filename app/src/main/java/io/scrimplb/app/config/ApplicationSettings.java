@@ -1,5 +1,6 @@
 package io.scrimplb.app.config;
 
+import io.scrimplb.proxy.filter.BodyLimitFilter;
 import io.scrimplb.proxy.filter.ErrorPagesFilter;
 import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.TraceFilter;
@@ -38,6 +39,14 @@ public record ApplicationSettings(
     /** Whether both have the same filters in the same order, apart from those for logging, tracing, compression and error pages. */
     public boolean hasFiltersOf(ApplicationSettings other) {
         return filters.equals(other.filters) || decidingFilters().equals(other.decidingFilters());
+    }
+
+    /**
+     * Whether the routes of an application with this filter stay closed when it is gone. That is so for all protection but a limit for bodies,
+     * which only says what this application can take.
+     */
+    public static boolean outlastsItsApplication(FilterSpec filter) {
+        return filter.protects() && !(filter.unconditional() instanceof BodyLimitFilter);
     }
 
     /** The filters that can affect which requests reach the application, and in what form. */

@@ -1,6 +1,7 @@
 package io.scrimplb.app.containers;
 
 import io.scrimplb.app.config.ApplicationConfig;
+import io.scrimplb.app.config.ApplicationSettings;
 import io.scrimplb.app.config.DockerConfig;
 import io.scrimplb.app.config.schema.QuotedText;
 import io.scrimplb.app.containers.ContainerLabels.Labelled;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * accepted a connection unless it uses UDP, and has not been asked to end. An application without such a container keeps its routes and filters.
  *
  * <p>An application belongs to the service of its first container. Containers of other services join it only with the same filters and
- * routes, or stand in while none of its own is ready. Has no I/O and no clock. Not thread-safe.
+ * routes, or stand in while none of its own is ready. One that was already waiting cannot end a protection in that way. Has no I/O and no clock. Not thread-safe.
  */
 final class ContainerTable {
     /** So long after its last container was deleted, an application counts as being replaced. Then it counts as removed. */
@@ -121,6 +122,9 @@ final class ContainerTable {
         /** When the owner last had a container. */
         private Instant ownerSeen = Instant.EPOCH;
 
+        /** When a container of the owner was last ready; before that, when the application was first seen. */
+        private Instant ownerReady;
+
         /** The oldest first. */
         private List<Candidate> candidates = new ArrayList<>();
 
@@ -129,8 +133,21 @@ final class ContainerTable {
         private List<Entry> entries = new ArrayList<>();
         private List<ApplicationConfig> endpoints = new ArrayList<>();
 
-        Known(Labelled latest) {
+        Known(Labelled latest, Instant now) {
             this.latest = latest;
+            this.ownerReady = now;
+        }
+
+        /** Whether a container of another service may take the place of the owner: it is new, or it leaves no protected route open. */
+        boolean mayBeReplacedBy(Candidate other) {
+            return !isProtected(latest)
+                    || other.entry().container.created().isAfter(ownerReady)
+                    || (isProtected(other.application())
+                            && covers(other.application().config(), latest.config()));
+        }
+
+        private static boolean isProtected(Labelled application) {
+            return application.settings().filters().stream().anyMatch(ApplicationSettings::outlastsItsApplication);
         }
 
         /** Also counts a container that has an invalid label, or for which another service stands in. */
@@ -284,7 +301,7 @@ final class ContainerTable {
             }
             problems.addAll(entry.labels.problems());
             for (Labelled application : entry.labels.applications()) {
-                add(entry, application);
+                add(entry, application, now);
                 trouble(entry, application.config(), now)
                         .ifPresent(why -> problems.add("container " + QuotedText.printable(entry.container.name())
                                 + " gets no requests: " + why));
@@ -318,9 +335,9 @@ final class ContainerTable {
         return new Result(announced, problems.stream().distinct().toList(), containers);
     }
 
-    private void add(Entry entry, Labelled application) {
+    private void add(Entry entry, Labelled application, Instant now) {
         String name = nameFor(entry, application.config());
-        Known known = applications.computeIfAbsent(name, unknown -> new Known(application));
+        Known known = applications.computeIfAbsent(name, unknown -> new Known(application, now));
         if (known.owner == null || entry.labels.service().equals(known.owner)) {
             known.owner = entry.labels.service();
             known.joins = entry.labels.joins();
@@ -334,9 +351,15 @@ final class ContainerTable {
             return;
         }
         if (newestOf(known.owner, known).isEmpty() && !now.isBefore(known.ownerSeen.plus(REPLACEMENT))) {
-            known.owner = known.candidates.get(0).service();
+            known.candidates.stream()
+                    .filter(known::mayBeReplacedBy)
+                    .findFirst()
+                    .ifPresent(heir -> known.owner = heir.service());
         }
-        newestOf(known.owner, known).ifPresent(newest -> known.latest = newest.application());
+        newestOf(known.owner, known).ifPresent(newest -> {
+            known.latest = newest.application();
+            known.ownerReady = newest.way().isPresent() ? now : known.ownerReady;
+        });
         String serving = servingService(known);
         Labelled inForce = newestOf(serving, known).map(Candidate::application).orElse(known.latest);
         for (Candidate candidate : known.candidates) {
@@ -353,7 +376,8 @@ final class ContainerTable {
                         + " is not served: the application " + name + " belongs to "
                         + QuotedText.printable(String.valueOf(serving))
                         + ", which has other " + (sameFilters ? "domains or paths" : "filters")
-                        + "; give both the same labels, give this one another scrimp.name, or remove the other one");
+                        + "; give both the same labels, give this one another scrimp.name, or remove the other one"
+                        + (known.mayBeReplacedBy(candidate) ? "" : " and then create this one again"));
             }
         }
     }
@@ -364,7 +388,7 @@ final class ContainerTable {
         List<String> ready = known.candidates.stream()
                 .filter(candidate -> candidate.way().isPresent())
                 .filter(candidate -> candidate.service().equals(known.owner)
-                        || covers(candidate.application().config(), wanted))
+                        || (covers(candidate.application().config(), wanted) && known.mayBeReplacedBy(candidate)))
                 .map(Candidate::service)
                 .toList();
         return ready.isEmpty() || ready.contains(known.owner) || wanted.sleep().isPresent()

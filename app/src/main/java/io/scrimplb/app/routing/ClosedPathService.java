@@ -18,6 +18,7 @@ import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.Rivals;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Member;
 import io.scrimplb.membership.wire.ClaimsJson;
@@ -159,7 +160,7 @@ public final class ClosedPathService implements Feature {
     /**
      * Applies the result of {@link Registry#removals} on all load balancers.
      *
-     * @return completed on any thread, when they have said whether they have it on disk
+     * @return completed on any thread, when they have said whether they have it on disk. Fails with what the change throws
      */
     CompletableFuture<Replication> remove(List<ClosedPath> entries) {
         CompletableFuture<Optional<String>> own = store(entries);
@@ -237,6 +238,10 @@ public final class ClosedPathService implements Feature {
         if (!entry.rights().unlimited()) {
             ClaimsJson.write(entry.rights(), root.putObject("rights"));
         }
+        if (!entry.rivals().equals(Rivals.NONE)) {
+            entry.rivals().waiting().forEach(root.putArray("waiting")::add);
+            entry.rivals().earlier().forEach(root.putArray("earlier")::add);
+        }
         ArrayNode places = root.putArray("places");
         for (ClosedPath.Place place : entry.places()) {
             ObjectNode written = places.addObject()
@@ -261,7 +266,8 @@ public final class ClosedPathService implements Feature {
                             .map(ClosedPathService::place)
                             .toList(),
                     root.required("stamp").asLong(),
-                    root.path("removed").asBoolean()));
+                    root.path("removed").asBoolean(),
+                    new Rivals(texts(root.path("waiting")), texts(root.path("earlier")))));
         }
         return entries;
     }
@@ -270,9 +276,13 @@ public final class ClosedPathService implements Feature {
         return new ClosedPath.Place(
                 place.path("tls").asBoolean() ? ApplicationProtocol.TLS : ApplicationProtocol.HTTP,
                 place.hasNonNull("port") ? place.path("port").asInt() : null,
-                place.required("domains").valueStream().map(JsonNode::asText).toList(),
-                place.required("paths").valueStream().map(JsonNode::asText).toList(),
+                texts(place.required("domains")),
+                texts(place.required("paths")),
                 place.path("static").asBoolean());
+    }
+
+    private static List<String> texts(JsonNode array) {
+        return array.valueStream().map(JsonNode::asText).toList();
     }
 
     @Override

@@ -166,6 +166,25 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    void anOpenApplicationThatWasWaitingStillWaitsAfterARestart() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        Path file = define(lb.apps, PROTECTED);
+        lb.awaitAdmin(FORBIDDEN);
+        Files.writeString(
+                lb.apps.resolve("open.scrimp.yaml"),
+                "{name: open, domains: a.test, paths: /admin, port: " + site + "}");
+        await().until(() -> lb.scrimp("status").contains("claimed it first"));
+
+        Files.delete(file);
+        lb.awaitAdmin(CLOSED);
+        lb.startAgain();
+
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+        assertThat(lb.scrimp("remove", "admin")).startsWith("0 removed admin");
+        assertThat(lb.admin()).isEqualTo(OPEN);
+    }
+
+    @Test
     void aFileWithATypoFromTheStartClosesItsHostUntilItIsCorrected() throws Exception {
         Path apps = Files.createDirectory(directory.resolve("lb.d"));
         define(apps, "name: admin, domains: b.test, filtres: [{allow: 192.0.2.0/24}");

@@ -228,6 +228,23 @@ final class ContainerTableTest {
     }
 
     @Test
+    void aWaitingContainerWithoutProtectionServesOnlyOnceItIsCreatedAgain() {
+        run("vault", DOMAIN, ALLOW);
+        run("open", DOMAIN, "scrimp.name=vault");
+
+        table.interrupted("vault");
+        assertThat(after(Duration.ZERO)).containsExactly("vault?");
+
+        table.remove("vault");
+        assertThat(after(Duration.ofDays(1))).containsExactly("vault?");
+        assertThat(problems()).singleElement().asString().contains("create this one again");
+
+        table.remove("open");
+        run("open", DOMAIN, "scrimp.name=vault");
+        assertThat(after(Duration.ofDays(1))).containsExactly("vault/open");
+    }
+
+    @Test
     void aStandInDoesNotOpenThePathOfAStoppedContainer() {
         run("admin", DOMAIN, ADMIN, ALLOW);
         run("other", "scrimp.domains=b.test", "scrimp.name=admin");

@@ -436,6 +436,7 @@ final class ApplicationTable {
         }
         RegisteredApplication application = new RegisteredApplication(name, claims, reachability, tracker);
         applications.put(name, application);
+        application.keepOut(closed.waiting(name), now);
         if (ApplicationNames.isQualified(name)) {
             qualified.add(name);
         }

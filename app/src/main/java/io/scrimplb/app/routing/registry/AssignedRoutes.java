@@ -11,7 +11,12 @@ import org.jspecify.annotations.Nullable;
 final class AssignedRoutes {
 
     /** All that an assignment depends on. */
-    private record Basis(long claims, RegistryPolicy.Forwarding forwarding, TokenDomains tokens, boolean limitedWait) {}
+    private record Basis(
+            long claims,
+            RegistryPolicy.Forwarding forwarding,
+            TokenDomains tokens,
+            Map<String, Set<ClosedPaths.Key>> obstacles,
+            boolean limitedWait) {}
 
     private @Nullable Basis basis;
     private @Nullable RouteAssignment assignment;
@@ -26,11 +31,16 @@ final class AssignedRoutes {
 
     /** @param limitedWait as in {@link RouteAssignment#of} */
     RouteAssignment update(ApplicationTable table, RegistryPolicy policy, TokenDomains tokens, boolean limitedWait) {
-        Basis now = new Basis(table.claims().revision(), policy.forwarding(), tokens, limitedWait);
+        Basis now = new Basis(
+                table.claims().revision(),
+                policy.forwarding(),
+                tokens,
+                table.closed().obstacles(),
+                limitedWait);
         Map<Integer, List<RouteSpec>> before = assignment == null ? Map.of() : assignment.routesByPort();
         RouteAssignment next = assignment != null && now.equals(basis)
                 ? assignment
-                : RouteAssignment.of(table.claims(), policy, tokens, limitedWait, before);
+                : RouteAssignment.of(table.claims(), policy, tokens, now.obstacles(), limitedWait, before);
         Map<String, List<String>> nextConnections =
                 RouteTexts.connections(next, table.claims().ports());
         Set<String> changed = Difference.keys(connections, nextConnections);

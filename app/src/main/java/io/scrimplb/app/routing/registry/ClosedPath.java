@@ -18,8 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param places empty once they have been reopened. The entry is then kept, so that an old copy does not close them again
  * @param stampMillis when the entry was written, in ms since 1970
  * @param removed whether it was written by {@code scrimp remove}
+ * @param rivals are forgotten once the places have been reopened
  */
-public record ClosedPath(String name, Claims rights, List<Place> places, long stampMillis, boolean removed) {
+public record ClosedPath(
+        String name, Claims rights, List<Place> places, long stampMillis, boolean removed, Rivals rivals) {
     /** Number of characters in names, domains, paths and rights that count as one additional route towards the limits. */
     private static final int CHARS_PER_ROUTE = 100;
 
@@ -33,6 +35,7 @@ public record ClosedPath(String name, Claims rights, List<Place> places, long st
                 .distinct()
                 .sorted(Comparator.comparing(Place::toString))
                 .toList();
+        rivals = places.isEmpty() ? Rivals.NONE : rivals;
     }
 
     /**
@@ -87,6 +90,7 @@ public record ClosedPath(String name, Claims rights, List<Place> places, long st
     int routes() {
         int routes = 0;
         int chars = name.length()
+                + rivals.chars()
                 + rights.tenant().length()
                 + rights.ports().toString().length();
         for (Place place : places) {

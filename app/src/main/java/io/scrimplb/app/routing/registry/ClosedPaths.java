@@ -6,6 +6,7 @@ import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -26,7 +27,7 @@ import java.util.stream.Stream;
  *
  * <p>A definition is recorded as soon as it is seen, and from then on claims its routes with the lowest rank of its owner. So it does not
  * matter how an application disappears: the claim is already there, and answers 503. Only the owner ends it, with a new definition or with
- * {@code scrimp remove}. Not thread-safe.
+ * {@code scrimp remove}. A definition that was already waiting is not new; see {@link Rivals}. Not thread-safe.
  */
 final class ClosedPaths {
     /** Routes that are recorded for the operator, as {@link ClosedPath#routes} counts them. A limit refuses new entries and drops none. */
@@ -58,7 +59,12 @@ final class ClosedPaths {
         }
     }
 
-    private record Key(String name, Claims rights) {
+    /** An application and its owner. */
+    record Key(String name, Claims rights) {
+        Key(Claimant claimant) {
+            this(claimant.application(), claimant.rights());
+        }
+
         Key(ClosedPath entry) {
             this(entry.name(), entry.rights());
         }
@@ -66,6 +72,8 @@ final class ClosedPaths {
 
     /** @param readable false if the source knows nothing but the place */
     private record Offered(Key key, Place place, boolean readable) {}
+
+    private record PortPath(int port, String path) {}
 
     private final ClaimTable claims;
 
@@ -148,10 +156,128 @@ final class ClosedPaths {
         for (String name : names) {
             Key key = new Key(name, definition.rights());
             boolean sameName = name.equals(definition.name());
+            if (!sameName && !definition.closes() && rivals(key).waiting().contains(definition.name())) {
+                continue;
+            }
             places(key).stream()
                     .filter(old -> sameName ? !(definition.closes() && old.equals(place)) : place.covers(old))
                     .forEach(old -> replaced.add(new Offered(key, old, true)));
         }
+    }
+
+    /** Records the {@link Rivals} of all entries, and keeps those with the name of an entry out of their applications. */
+    void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
+        Map<Key, Rivals> found = new HashMap<>();
+        for (ClosedPath entry : all()) {
+            RegisteredApplication application = applications.get(entry.name());
+            found.put(new Key(entry), application == null ? entry.rivals() : withOffers(entry.rivals(), application));
+        }
+        Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
+        requests.values().stream()
+                .flatMap(List::stream)
+                .flatMap(request -> request.routes().hosts().stream())
+                .distinct()
+                .forEach(host -> byRoute(claims.at(host)).forEach(inOrder -> addClaimants(inOrder, present, found)));
+        found.forEach((key, rivals) -> setRivals(key, rivals, now));
+        applications.values().forEach(application -> application.keepOut(waiting(application.name()), now));
+    }
+
+    /** Adds the offers that are left out, and would drop the protection or a route. A later version is a new definition. */
+    private Rivals withOffers(Rivals known, RegisteredApplication application) {
+        Rivals rivals = known;
+        if (!known.waiting().isEmpty()) {
+            for (Offer offer : application.offers()) {
+                rivals = rivals.withoutPredecessorsOf(offer);
+            }
+        }
+        Offer decisive =
+                application.offers().size() > 1 ? application.decisiveOffer().orElse(null) : null;
+        if (decisive == null || !isProtected(application.name(), decisive)) {
+            return rivals;
+        }
+        for (Offer offer : application.offersInUse()) {
+            if (!FilterHolders.admits(decisive, offer)
+                    && !(isProtected(application.name(), offer)
+                            && offer.routes().equals(decisive.routes()))
+                    && offer.terms().version().compareTo(decisive.terms().version()) <= 0) {
+                rivals = rivals.withWaiting(offer.fingerprint());
+            }
+        }
+        return rivals;
+    }
+
+    private boolean isProtected(String name, Offer offer) {
+        return offered.getOrDefault(offer.isStatic() ? StaticOffers.source(name) : offer.source(), Set.of()).stream()
+                .anyMatch(one -> one.readable() && one.key().name().equals(name));
+    }
+
+    /** For each port and path of a host, its claimants in order of priority. */
+    private static Collection<List<Claimant>> byRoute(List<RouteClaim> onHost) {
+        Map<PortPath, List<Claimant>> claimants = new HashMap<>();
+        for (RouteClaim claim : onHost) {
+            claim.paths()
+                    .forEach(path -> claimants
+                            .computeIfAbsent(new PortPath(claim.port(), path), first -> new ArrayList<>())
+                            .add(claim.claimant()));
+        }
+        return claimants.values();
+    }
+
+    /**
+     * Adds the applications without protection that claim the same route as an entry.
+     *
+     * @param present the entries whose definitions are offered
+     */
+    private void addClaimants(List<Claimant> inOrder, Set<Key> present, Map<Key, Rivals> found) {
+        for (Claimant closed :
+                inOrder.stream().filter(one -> one.rank().closed()).toList()) {
+            Key key = new Key(closed);
+            boolean behind = false;
+            for (Claimant other : inOrder) {
+                behind |= new Key(other).equals(key);
+                if (other.rank().limited() != closed.rank().limited()
+                        || !places(new Key(other)).isEmpty()) {
+                    continue;
+                }
+                boolean foreign = !other.rights().equals(key.rights());
+                if (behind || (foreign && !present.contains(key))) {
+                    found.computeIfPresent(key, (same, rivals) -> rivals.withWaiting(other.application()));
+                } else if (foreign) {
+                    found.computeIfPresent(key, (same, rivals) -> rivals.withEarlier(other.application()));
+                }
+            }
+        }
+    }
+
+    /** @return the new entry; empty if nothing has changed */
+    private Optional<ClosedPath> setRivals(Key key, Rivals rivals, Instant now) {
+        Optional<ClosedPath> next = find(key)
+                .filter(entry -> !entry.places().isEmpty() && !entry.rivals().equals(rivals))
+                .map(entry -> new ClosedPath(
+                        key.name(), key.rights(), entry.places(), nextStamp(key, now), entry.removed(), rivals));
+        return next.isPresent() && put(next.get()) ? next : Optional.empty();
+    }
+
+    /** What waits for the entries with this name, as in {@link Rivals#waiting}. */
+    List<String> waiting(String name) {
+        return entries.getOrDefault(name, List.of()).stream()
+                .flatMap(entry -> entry.rivals().waiting().stream())
+                .toList();
+    }
+
+    /** For each waiting application, the entries whose routes it does not get. */
+    Map<String, Set<Key>> obstacles() {
+        Map<String, Set<Key>> obstacles = new HashMap<>();
+        for (ClosedPath entry : all()) {
+            for (String rival : entry.rivals().waiting()) {
+                boolean hasGotProtection = entries.getOrDefault(rival, List.of()).stream()
+                        .anyMatch(own -> !own.equals(entry) && !own.places().isEmpty());
+                if (!hasGotProtection) {
+                    obstacles.computeIfAbsent(rival, first -> new HashSet<>()).add(new Key(entry));
+                }
+            }
+        }
+        return obstacles;
     }
 
     /** Takes the last definitions of a source that is away. They may be outdated, so they reopen nothing and undo no removal. */
@@ -205,7 +331,8 @@ final class ClosedPaths {
                     .filter(place -> isOffered(new Offered(key, place, true), other -> !other.equals(source)))
                     .toList();
             if (kept.size() < entry.places().size()) {
-                removals.add(new ClosedPath(entry.name(), entry.rights(), kept, nextStamp(key, now), true));
+                removals.add(
+                        new ClosedPath(entry.name(), entry.rights(), kept, nextStamp(key, now), true, Rivals.NONE));
             }
         });
         return removals;
@@ -230,6 +357,10 @@ final class ClosedPaths {
                     .orElse(true);
             if (newer && put(other)) {
                 taken.add(other);
+            } else if (!newer && !isRemoved(new Key(other))) {
+                // A load balancer that has started later cannot tell which definition was first.
+                Key key = new Key(other);
+                setRivals(key, rivals(key).and(other.rivals()), now).ifPresent(taken::add);
             }
         }
         if (!taken.isEmpty()) {
@@ -249,7 +380,10 @@ final class ClosedPaths {
     List<ClosedPath> toShare() {
         Set<Offered> present = allOffered();
         return all().stream()
-                .filter(entry -> entry.places().isEmpty() || entry.removed() || !isDefined(entry, present))
+                .filter(entry -> entry.places().isEmpty()
+                        || entry.removed()
+                        || !entry.rivals().equals(Rivals.NONE)
+                        || !isDefined(entry, present))
                 .toList();
     }
 
@@ -265,6 +399,10 @@ final class ClosedPaths {
 
     private List<Place> places(Key key) {
         return find(key).map(ClosedPath::places).orElse(List.of());
+    }
+
+    private Rivals rivals(Key key) {
+        return find(key).map(ClosedPath::rivals).orElse(Rivals.NONE);
     }
 
     private boolean isRemoved(Key key) {
@@ -284,7 +422,7 @@ final class ClosedPaths {
     private void update(Key key, Predicate<Set<Place>> change, Instant now) {
         Set<Place> places = new HashSet<>(places(key));
         if (change.test(places)) {
-            put(new ClosedPath(key.name(), key.rights(), List.copyOf(places), nextStamp(key, now), false));
+            put(new ClosedPath(key.name(), key.rights(), List.copyOf(places), nextStamp(key, now), false, rivals(key)));
         }
     }
 

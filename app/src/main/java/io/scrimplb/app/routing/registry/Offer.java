@@ -13,10 +13,14 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.RespondSpec;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -90,6 +94,25 @@ record Offer(
     /** Whether its clients can get answers. */
     boolean answers() {
         return !endpoints.isEmpty() || onlyResponds();
+    }
+
+    /** Two hashes, divided by a slash: of its endpoints, and of its definition. A restart of either side changes neither. */
+    String fingerprint() {
+        return hash(endpoints.stream()
+                        .map(one -> one.getAddress().getHostAddress() + ':' + one.getPort())
+                        .sorted()
+                        .toList())
+                + '/'
+                + hash(Arrays.asList(
+                        new TreeSet<>(routes.hosts()),
+                        routes.paths(),
+                        terms.version().text(),
+                        terms.written()));
+    }
+
+    private static String hash(List<?> parts) {
+        UUID digest = UUID.nameUUIDFromBytes(parts.toString().getBytes(StandardCharsets.UTF_8));
+        return Long.toHexString(digest.getMostSignificantBits());
     }
 
     boolean isStatic() {

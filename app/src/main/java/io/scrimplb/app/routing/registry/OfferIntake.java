@@ -137,6 +137,7 @@ final class OfferIntake {
         return application != null
                 && offer != null
                 && offer.refusals().isEmpty()
+                && !application.isKeptOut(offer)
                 && application.admission().test(offer);
     }
 

@@ -303,8 +303,9 @@ final class OfferValidator {
     boolean isProtected(String name, @Nullable String own) {
         List<FilterSpec> common = policy.defaults().settings().filters();
         return settings("", name, own, new ArrayList<>())
-                .map(settings ->
-                        settings.filters().stream().anyMatch(filter -> filter.protects() && !common.contains(filter)))
+                .map(settings -> settings.filters().stream()
+                        .anyMatch(filter ->
+                                !common.contains(filter) && ApplicationSettings.outlastsItsApplication(filter)))
                 .orElse(true);
     }
 

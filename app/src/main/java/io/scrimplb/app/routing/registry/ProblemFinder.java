@@ -195,6 +195,10 @@ final class ProblemFinder {
                                 : "the tenant " + OfferValidator.printable(application.tenant()))
                         + " at domains or ports that this token does not name: give the application a name and domains of its own,"
                         + " or join with a token that names them all";
+            } else if (application.isKeptOut(offer)) {
+                why = " is left out, because its filters differ from those that protect the application:"
+                        + " give it the same filters, or another application name. If the protected backends are gone for good, run 'scrimp remove "
+                        + application.name() + "'";
             } else if (protocol != null && offer.usable() && !application.isInUse(offer)) {
                 why = " offers it as " + offer.protocol().label() + " while it is in use as " + protocol.label()
                         + "; that endpoint is left out: give it the same protocol everywhere";

@@ -49,6 +49,9 @@ final class RegisteredApplication {
     /** Sources that do not take part because of their join tokens. */
     private Set<String> excluded = Set.of();
 
+    /** The {@linkplain Offer#fingerprint fingerprints} of offers that do not take part because they are {@link Rivals}. */
+    private List<String> keptOut = List.of();
+
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
     private FilterHolders holders = FilterHolders.NONE;
@@ -82,6 +85,7 @@ final class RegisteredApplication {
         copy.retained.copyFrom(retained);
         copy.requests = requests;
         copy.excluded = excluded;
+        copy.keptOut = keptOut;
         copy.protocol = protocol;
         copy.plan = plan;
         copy.holders = holders;
@@ -318,7 +322,19 @@ final class RegisteredApplication {
 
     /** Whether the endpoints and routes of an offer count. */
     boolean isInUse(Offer offer) {
-        return speaksTheProtocol(offer) && !isExcluded(offer);
+        return speaksTheProtocol(offer) && !isExcluded(offer) && !isKeptOut(offer);
+    }
+
+    /** Replaces the fingerprints of the offers that must not stand in for a protected one. */
+    void keepOut(List<String> fingerprints, Instant now) {
+        if (!fingerprints.equals(keptOut)) {
+            keptOut = fingerprints;
+            settle(now);
+        }
+    }
+
+    boolean isKeptOut(Offer offer) {
+        return !keptOut.isEmpty() && keptOut.contains(offer.fingerprint());
     }
 
     /** Whether an offer does not take part because of its join token. */
@@ -492,7 +508,10 @@ final class RegisteredApplication {
             nextProtocol().ifPresent(chosen -> protocol = chosen);
         }
         excluded = TokenSharing.excluded(
-                offers.values().stream().filter(this::speaksTheProtocol).toList(), next);
+                offers.values().stream()
+                        .filter(offer -> speaksTheProtocol(offer) && !isKeptOut(offer))
+                        .toList(),
+                next);
 
         List<Offer> inUse = offersInUse();
         if (inUse.isEmpty()) {

@@ -47,6 +47,7 @@ final class RouteAssignment {
     private final boolean limitedWait;
     private final LoginPlaces logins;
     private final TokenDomains tokens;
+    private final Map<String, Set<ClosedPaths.Key>> obstacles;
     private final ReservedPorts reservedPorts;
     private final Optional<String> console;
     private final SortedMap<Integer, List<RouteSpec>> routesByPort = new TreeMap<>();
@@ -84,7 +85,13 @@ final class RouteAssignment {
     /** The claims on wildcards. Each host asks for all wildcards above it, and few of them exist. */
     private final Map<String, List<RouteClaim>> wildcards = new HashMap<>();
 
-    private RouteAssignment(ClaimTable claims, RegistryPolicy policy, TokenDomains tokens, boolean limitedWait) {
+    private RouteAssignment(
+            ClaimTable claims,
+            RegistryPolicy policy,
+            TokenDomains tokens,
+            Map<String, Set<ClosedPaths.Key>> obstacles,
+            boolean limitedWait) {
+        this.obstacles = obstacles;
         this.logins = new LoginPlaces(policy.forwarding().logins());
         this.console = policy.claims().consoleDomain();
         this.claims = claims;
@@ -100,6 +107,7 @@ final class RouteAssignment {
     }
 
     /**
+     * @param obstacles as in {@link ClosedPaths#obstacles}
      * @param limitedWait whether members with join tokens get nothing yet, because members with the cluster secret may
      *     still come
      * @param before the last {@link #routesByPort}. Routes that stay are the same objects, which are quick to compare
@@ -108,9 +116,10 @@ final class RouteAssignment {
             ClaimTable claims,
             RegistryPolicy policy,
             TokenDomains tokens,
+            Map<String, Set<ClosedPaths.Key>> obstacles,
             boolean limitedWait,
             Map<Integer, List<RouteSpec>> before) {
-        RouteAssignment assignment = new RouteAssignment(claims, policy, tokens, limitedWait);
+        RouteAssignment assignment = new RouteAssignment(claims, policy, tokens, obstacles, limitedWait);
         claims.ports()
                 .keySet()
                 .forEach(port -> assignment.earlier.put(
@@ -353,7 +362,36 @@ final class RouteAssignment {
             lose(host, claim, free, refusal.get());
             return List.of();
         }
-        return free;
+        return withoutClosed(host, claim, free, admitted);
+    }
+
+    /** Leaves out the paths that a protected application keeps from one of its {@link Rivals}. */
+    private List<String> withoutClosed(String host, RouteClaim claim, List<String> paths, List<RouteClaim> admitted) {
+        Set<ClosedPaths.Key> entries = obstacles.get(claim.claimant().application());
+        if (entries == null) {
+            return paths;
+        }
+        List<String> open = paths;
+        for (RouteClaim other : admitted) {
+            ClosedPaths.Key key = new ClosedPaths.Key(other.claimant());
+            if (other.claimant().rank().closed()
+                    && other.port() == claim.port()
+                    && entries.contains(key)
+                    && !key.equals(new ClosedPaths.Key(claim.claimant()))) {
+                List<String> closed = ClaimTable.common(open, other.paths());
+                if (!closed.isEmpty()) {
+                    lose(
+                            host,
+                            claim,
+                            closed,
+                            "it is kept for the protected application " + key.name()
+                                    + ": use another domain or path, or run 'scrimp remove " + key.name()
+                                    + "' if that one is gone");
+                    open = ClaimTable.without(open, closed);
+                }
+            }
+        }
+        return open;
     }
 
     /** The paths of a claim that nobody has yet; the claim's own list if that is all of them. */

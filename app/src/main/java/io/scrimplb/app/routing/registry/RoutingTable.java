@@ -175,6 +175,7 @@ final class RoutingTable {
                 .forEach((source, message) ->
                         findings.add(new ProblemFinder.Finding(new Subject("member", source), message, source)));
         applications.leftovers().forEach(RegisteredApplication::forgetDerived);
+        applications.closed().followRivals(applications.applications(), now);
         if (plansVersions) {
             planVersions(now);
         }

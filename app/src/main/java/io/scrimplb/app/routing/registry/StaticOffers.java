@@ -77,7 +77,7 @@ final class StaticOffers {
     }
 
     /** Each static backend is a source of its own for the {@link ClosedPaths}, because they change one by one. */
-    private static String source(String name) {
+    static String source(String name) {
         return Offer.STATIC + '/' + name;
     }
 }

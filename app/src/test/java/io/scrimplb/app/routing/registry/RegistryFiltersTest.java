@@ -57,7 +57,7 @@ final class RegistryFiltersTest {
         assertThat(cluster.problems())
                 .singleElement()
                 .asString()
-                .contains("other-", "is left out", "filters differ from those of a-");
+                .contains("other-", "is left out", "filters differ from those");
     }
 
     @Test

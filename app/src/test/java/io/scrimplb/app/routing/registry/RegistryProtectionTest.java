@@ -11,6 +11,7 @@ import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.membership.MemberFacts;
 import io.scrimplb.membership.TunnelMode;
+import io.scrimplb.proxy.spec.AllowSpec;
 import io.scrimplb.proxy.spec.PassthroughSpec;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -20,6 +21,8 @@ import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The routes of a protected application stay closed, however it disappears, until its owner reopens them. */
 class RegistryProtectionTest {
@@ -155,6 +158,137 @@ class RegistryProtectionTest {
     }
 
     @Test
+    void aLimitForBodiesClosesNothingButARateLimitDoes() {
+        cluster.backend(
+                "web",
+                SITE,
+                application("admin", "a.test", "/admin", "{\"rate-limit\": \"5/s\"}"),
+                application("upload", "a.test", "/upload", "{\"body-bytes\": 1000}"));
+
+        announce("web", Claims.UNLIMITED, SITE);
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @Test
+    void anApplicationThatWasWaitingGetsTheRouteOnlyAfterTheRemoval() {
+        Application open = application("open", "a.test", "/admin", null);
+        cluster.backend("web", SITE)
+                .backend("one", ADMIN)
+                .backend("two", open)
+                .registry
+                .spec();
+
+        cluster.die("one");
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, "8080 a.test /admin admin");
+        passDays();
+        announce("two", Claims.UNLIMITED, open);
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+        assertThat(cluster.problems()).allMatch(line -> line.contains("scrimp remove admin"));
+
+        remove("lb", "admin");
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, "8080 a.test /admin open");
+    }
+
+    @Test
+    void anApplicationThatWasWaitingGetsTheRouteOnceItHasProtection() {
+        Application open = application("next", "a.test", "/admin", null);
+        cluster.backend("web", ADMIN, open).registry.spec();
+        announce("web", Claims.UNLIMITED, open);
+        assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE);
+
+        announce("web", Claims.UNLIMITED, application("next", "a.test", "/admin", ALLOW));
+
+        assertThat(cluster.routes()).containsExactly("8080 a.test /admin next");
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void aReplicaThatLacksTheNewProtectionDoesNotStandIn() {
+        Application open = application("admin", "a.test", "/admin", null);
+        cluster.backend("web", SITE).backend("one", open).backend("two", open);
+        announce("one", Claims.UNLIMITED, ADMIN);
+        assertThat(cluster.problems()).singleElement().asString().contains("two-", "is left out");
+
+        cluster.die("one");
+        passDays();
+        announce("two", Claims.UNLIMITED, open);
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+
+        announce("two", Claims.UNLIMITED, ADMIN);
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, "8080 a.test /admin admin");
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
+    void anotherMachineThatUsesTheNameElsewhereReopensNothing() {
+        Application elsewhere = application("admin", "b.test", "/", ALLOW.replace("192.0.2", "198.51.100"));
+        cluster.backend("web", SITE)
+                .backend("one", ADMIN)
+                .backend("two", elsewhere)
+                .registry
+                .spec();
+
+        cluster.die("one");
+        passDays();
+        announce("two", Claims.UNLIMITED, elsewhere);
+        assertThat(cluster.routes()).contains(CLOSED_ROUTE);
+
+        remove("lb", "admin");
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, "8080 b.test / admin");
+    }
+
+    @Test
+    void aLoadBalancerThatHearsOfTheOpenReplicaFirstLearnsThatItWaits() {
+        Application open = application("admin", "a.test", "/admin", null);
+        cluster.backend("one", ADMIN).backend("two", open).registry.spec();
+        cluster.pass(Duration.ofMinutes(1));
+        Registry later = cluster.restarted();
+        later.view(cluster.currentView());
+        cluster.announceTo(later, "two", Claims.UNLIMITED, open);
+        cluster.announceTo(later, "one", Claims.UNLIMITED, ADMIN);
+
+        later.mergeClosedPaths(cluster.registry.closedPathsToShare());
+
+        assertThat(later.spec().upstreams().get(0).filters()).singleElement().isInstanceOf(AllowSpec.class);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "other"})
+    void aTenantWithAnEquallySpecificTokenDoesNotOpenTheRoute(String name) {
+        cluster.limited("owner", token("a.test"), ADMIN);
+        announce("owner", token("a.test"));
+
+        cluster.limited("equal", token("a.test", "b.test"), application(name, "a.test", "/admin", null));
+
+        assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE);
+    }
+
+    @Test
+    void aTenantCannotCloseTheRouteThatAnotherOneHadFirst() {
+        cluster.limited("first", token("a.test", "b.test"), application("open", "a.test", "/admin", null));
+        cluster.limited("second", token("a.test"), ADMIN).registry.spec();
+
+        announce("second", token("a.test"));
+
+        assertThat(cluster.routes()).containsExactly("8080 a.test /admin open");
+    }
+
+    @Test
+    void onlySoManyRivalsAreRecorded() {
+        cluster.backend("one", ADMIN)
+                .backend(
+                        "two",
+                        IntStream.range(0, 2 * Rivals.MAX_LISTED)
+                                .mapToObj(i -> application("open" + i, "a.test", "/admin", null))
+                                .toArray(Application[]::new))
+                .registry
+                .spec();
+
+        assertThat(cluster.registry.closedPaths().get(0).rivals().waiting()).hasSize(Rivals.MAX_LISTED);
+    }
+
+    @Test
     void aDefinitionThatIsRefusedReopensNothing() {
         cluster.backend("web", SITE, ADMIN);
 
@@ -272,7 +406,7 @@ class RegistryProtectionTest {
     @Test
     void onlyTheLatestReopenedEntriesAreKept() {
         cluster.registry.mergeClosedPaths(IntStream.range(0, ClosedPaths.MAX_REOPENED + 10)
-                .mapToObj(i -> new ClosedPath("a" + i, Claims.UNLIMITED, List.of(), i, true))
+                .mapToObj(i -> new ClosedPath("a" + i, Claims.UNLIMITED, List.of(), i, true, Rivals.NONE))
                 .toList());
 
         assertThat(cluster.registry.closedPaths())
