@@ -309,7 +309,8 @@ class ApplicationCommandsTest {
                 .startsWith("0 ");
         assertThat(get("/pages/")).isEqualTo("page");
         Path admin = Files.writeString(
-                apps.resolve("admin.scrimp.yaml"), "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin, filters: [{allow: 127.0.0.1}]}");
+                apps.resolve("admin.scrimp.yaml"),
+                "{name: admin, port: " + wiki + ", domains: a.test, paths: /admin, filters: [{allow: 127.0.0.1}]}");
         await().until(() -> get("/admin").equals("wiki")
                 && balancer.status().registry().applications().size() == 3);
 
