@@ -1,24 +1,31 @@
 package io.scrimplb.app.it;
 
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.scrimplb.app.it.HttpClientConnection.Reply;
 import io.scrimplb.testing.TestSize;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,8 +38,16 @@ import org.junit.jupiter.api.io.TempDir;
 class PathFuzzIT {
     private static final int CLIENTS = 4;
 
-    /** Requests after which a client opens new connections. */
-    private static final int CASES_PER_CONNECTION = 500;
+    /** Requests after which a client opens a new connection, so that the flow-control window of HTTP/2 never runs out. */
+    private static final int CASES_PER_CONNECTION = 10_000;
+
+    private static final int CASES_PER_REPORT = 20_000;
+
+    /** From this number of cases on, the optimising compiler of the load balancer saves more time than it takes. */
+    private static final int CASES_FOR_FULL_COMPILER = 200_000;
+
+    /** The run is ended if it takes this long for each case, plus {@code PATIENCE}. A case usually takes less than a millisecond. */
+    private static final Duration LIMIT_PER_CASE = Duration.ofMillis(20);
 
     /** The prefix under which some of the sites serve their applications. */
     private static final String MOUNT = "/m";
@@ -94,6 +109,14 @@ class PathFuzzIT {
             ":80", "@x", "%ff", "%c3%a9");
     private static final List<String> QUERIES = List.of("?page=users", "?/../admin", "?a.css", "?X-Amz-Signature=0");
 
+    private static final Set<Integer> STATUSES = Set.of(200, 301, 308, 400, 401, 403, 404);
+    private static final String HTTP_1 = "HTTP/1.1";
+    private static final String HTTP_2 = "HTTP/2";
+
+    private interface Connection {
+        Reply get(String host, String target) throws Exception;
+    }
+
     private record FuzzedSite(String program, Protection protection, Rewrite rewrite) {
         String name() {
             return program + "-" + protection.name + "-" + rewrite.name;
@@ -110,6 +133,7 @@ class PathFuzzIT {
     @TempDir
     Path directory;
 
+    private final int cases = Integer.getInteger("scrimp.test.cases", TestSize.of(4_000, 100_000));
     private final int port = Ports.listen();
     private final List<FuzzedSite> sites = new ArrayList<>();
 
@@ -118,9 +142,12 @@ class PathFuzzIT {
 
     private final Map<String, Integer> outcomes = new ConcurrentSkipListMap<>();
 
+    private final AtomicInteger finished = new AtomicInteger();
+    private long startNanos;
+
     @Test
+    @Timeout(value = 365, unit = TimeUnit.DAYS) // The real limit depends on the number of cases; see LIMIT_PER_CASE.
     void noApplicationFindsAProtectedPathInARequestThatHasSkippedItsFilter() throws Exception {
-        int cases = Integer.getInteger("scrimp.test.cases", TestSize.of(4_000, 100_000));
         long seed = Long.getLong("scrimp.test.seed", 1);
         Map<String, String> programs = PathParsers.start(rig, directory);
         startBalancer(programs);
@@ -128,30 +155,36 @@ class PathFuzzIT {
         List<Callable<Void>> clients = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
             Random random = new Random(seed * CLIENTS + i);
+            boolean byHttp2 = i % 2 == 0;
             clients.add(() -> {
                 int left = cases / CLIENTS;
                 while (left > 0) {
-                    left -= sendSome(random, Math.min(left, CASES_PER_CONNECTION));
+                    int most = Math.min(left, CASES_PER_CONNECTION);
+                    left -= byHttp2 ? sendByHttp2(random, most) : sendByHttp1(random, most);
                 }
                 return null;
             });
         }
         ExecutorService threads = Executors.newFixedThreadPool(CLIENTS);
+        Duration limit = PATIENCE.plus(LIMIT_PER_CASE.multipliedBy(cases));
+        startNanos = System.nanoTime();
         try {
-            for (Future<Void> client : threads.invokeAll(clients)) {
+            for (Future<Void> client : threads.invokeAll(clients, limit.toSeconds(), TimeUnit.SECONDS)) {
+                assertThat(client.isCancelled())
+                        .as("the run has exceeded its limit of " + limit)
+                        .isFalse();
                 client.get();
             }
         } finally {
             threads.shutdownNow();
         }
 
-        System.out.println(
-                cases + " cases, " + holes.size() + " of " + sites.size() + " sites with holes: " + outcomes);
+        System.out.println(progress(finished.get()) + ": " + outcomes);
         assertThat(holes).as("seed " + seed).isEmpty();
         // A load balancer that refused everything would have no hole either.
         for (String program : programs.keySet()) {
-            assertThat(outcomes.getOrDefault(program + " by HTTP/1.1", 0)).isGreaterThan(cases / 100);
-            assertThat(outcomes.getOrDefault(program + " by HTTP/2", 0)).isGreaterThan(cases / 100);
+            assertThat(outcomes.getOrDefault(program + " by " + HTTP_1, 0)).isGreaterThan(cases / 100);
+            assertThat(outcomes.getOrDefault(program + " by " + HTTP_2, 0)).isGreaterThan(cases / 100);
         }
     }
 
@@ -173,7 +206,9 @@ class PathFuzzIT {
         });
         JsonNode json = new ObjectMapper().readTree(applications.toString().replace('\'', '"'));
         new Site(rig, directory)
-                .balancer(config -> config.putObject("load-balancer-config").set("static-backends", json));
+                .balancer(
+                        config -> config.putObject("load-balancer-config").set("static-backends", json),
+                        Rig.smallJvmWith("-XX:TieredStopAtLevel=" + (cases < CASES_FOR_FULL_COMPILER ? 1 : 4)));
         Waiting.until(
                 "PHP answers",
                 () -> HttpClientConnection.get(port, "php-when-direct.test", "/")
@@ -205,27 +240,47 @@ class PathFuzzIT {
                         target);
     }
 
-    /** Sends requests on new connections until the load balancer closes one of them, and returns their number. */
-    private int sendSome(Random random, int most) throws Exception {
-        try (HttpClientConnection http1 = new HttpClientConnection(port);
-                Http2ClientConnection http2 = new Http2ClientConnection(port)) {
-            for (int sent = 1; sent <= most; sent++) {
-                FuzzedSite site = pick(random, sites);
-                boolean byHttp2 = random.nextBoolean();
-                String target = (!byHttp2 && random.nextInt(10) == 0 ? "http://" + site.host() : "")
-                        + target(random, site.rewrite.prefix);
-                Reply reply = byHttp2 ? http2.get(site.host(), target) : http1.get(site.host(), target);
-                check(site, target, byHttp2 ? "HTTP/2" : "HTTP/1.1", reply);
-                if ("close".equals(reply.headers().get("connection"))) {
-                    return sent;
-                }
-            }
-            return most;
+    private int sendByHttp1(Random random, int most) throws Exception {
+        try (HttpClientConnection connection = new HttpClientConnection(port)) {
+            return send(random, most, HTTP_1, connection::get);
         }
     }
 
+    private int sendByHttp2(Random random, int most) throws Exception {
+        try (Http2ClientConnection connection = new Http2ClientConnection(port)) {
+            return send(random, most, HTTP_2, connection::get);
+        }
+    }
+
+    /** Sends requests until the load balancer closes the connection, and returns their number. */
+    private int send(Random random, int most, String version, Connection connection) throws Exception {
+        for (int sent = 1; sent <= most; sent++) {
+            FuzzedSite site = pick(random, sites);
+            String target = (version.equals(HTTP_1) && random.nextInt(10) == 0 ? "http://" + site.host() : "")
+                    + target(random, site.rewrite.prefix);
+            Reply reply = connection.get(site.host(), target);
+            check(site, target, version, reply);
+            int count = finished.incrementAndGet();
+            if (count % CASES_PER_REPORT == 0) {
+                System.out.println(progress(count));
+            }
+            if ("close".equals(reply.headers().get("connection"))) {
+                return sent;
+            }
+        }
+        return most;
+    }
+
+    private String progress(int count) {
+        long perSecond = count * 1_000_000_000L / (System.nanoTime() - startNanos);
+        return "%d of %d cases, %d a second, %d of %d sites with holes"
+                .formatted(count, cases, perSecond, holes.size(), sites.size());
+    }
+
     private void check(FuzzedSite site, String target, String version, Reply reply) {
-        assertThat(reply.status()).as(site.host() + target).isIn(200, 301, 308, 400, 401, 403, 404);
+        if (!STATUSES.contains(reply.status())) {
+            fail("%s%s by %s got the status %d", site.host(), target, version, reply.status());
+        }
         outcomes.merge(reply.status() == 200 ? site.program + " by " + version : "" + reply.status(), 1, Integer::sum);
         if (reply.status() != 200) {
             return;
