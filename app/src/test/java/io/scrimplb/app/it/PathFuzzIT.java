@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
@@ -24,6 +25,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -66,12 +68,20 @@ class PathFuzzIT {
     private record Protection(String name, String outer, String innerPath, Predicate<String> covers) {}
 
     private static final List<Protection> PROTECTIONS = List.of(
-            new Protection("when", "'when': {'paths': '@/admin'},", null, path -> within(path, "/admin")),
+            new Protection("when", "'when': {'paths': '@/admin'},", null, PathFuzzIT::isAdmin),
             new Protection("unless", "'unless': {'paths': '@/api'},", null, path -> !within(path, "/api")),
-            new Protection("exact", "'when': {'exact-paths': '@/admin/index.php'},", null, "/admin/index.php"::equals),
-            new Protection("scripts", "'when': {'suffixes': '.php'},", null, path -> path.endsWith(".php")),
+            new Protection(
+                    "exact",
+                    "'when': {'exact-paths': '@/admin/index.php'},",
+                    null,
+                    path -> asOnWindows(path).equals("/admin/index.php")),
+            new Protection(
+                    "scripts",
+                    "'when': {'suffixes': '.php'},",
+                    null,
+                    path -> asOnWindows(path).endsWith(".php")),
             new Protection("assets", "'unless': {'suffixes': '.css'},", null, path -> !path.endsWith(".css")),
-            new Protection("closed-route", null, "/admin", path -> within(path, "/admin")),
+            new Protection("closed-route", null, "/admin", PathFuzzIT::isAdmin),
             new Protection("open-route", "", "/api", path -> !within(path, "/api")));
 
     /** @param filter null if there is none, or if the whole site is served under {@code prefix} */
@@ -84,11 +94,13 @@ class PathFuzzIT {
             new Rewrite("page", "", "{'when': {'exact-paths': '/api/a.css'}, 'rewrite': {'path': '/admin/index.php'}}"),
             new Rewrite("mounted", MOUNT, null));
 
-    private static final List<String> STARTS = List.of("", "", "/api", "/api", "/old", "/api/old", "/x");
+    private static final List<String> STARTS = List.of("", "", "/api", "/api", "/old", "/api/old", "/x", "/index.php");
     private static final List<String> NAMES = List.of(
             "admin",
             "admin",
             "admin",
+            "ADMIN",
+            "Index.PHP",
             "api",
             "api",
             "old",
@@ -105,10 +117,11 @@ class PathFuzzIT {
     private static final List<String> SEPARATORS =
             List.of("//", "///", "\\", "/\\", "%2f", "%2F", "%5c", "%252f", "%c0%af", ";/", "/;/", "/./", "/%2f", "");
     private static final List<String> NOISE = List.of(
-            ";", ";a=b", ";.css", "%3b", "%3f", "%3f.css", "%23", "%23.css", "%20", "%09", "%0a", ".", "%25", "%2500",
-            ":80", "@x", "%ff", "%c3%a9");
+            ";", ";a=b", ";.css", "%3b", "%3f", "%3f.css", "%23", "%23.css", "%20", "%09", "%0a", ".", ".", "%20.",
+            "%25", "%2500", ":80", "@x", "%ff", "%c3%a9");
     private static final List<String> QUERIES = List.of("?page=users", "?/../admin", "?a.css", "?X-Amz-Signature=0");
 
+    private static final Pattern PADDING = Pattern.compile("(?<=[^/. ])[. ]+(?=/|$)");
     private static final Set<Integer> STATUSES = Set.of(200, 301, 308, 400, 401, 403, 404);
     private static final String HTTP_1 = "HTTP/1.1";
     private static final String HTTP_2 = "HTTP/2";
@@ -315,6 +328,16 @@ class PathFuzzIT {
             target.append(random.nextInt(2 * oddness) == 0 ? pick(random, NOISE) : "");
         }
         return target + (random.nextInt(3) == 0 ? pick(random, QUERIES) : "");
+    }
+
+    /** PHP frameworks also serve their pages below {@code /index.php}. */
+    private static boolean isAdmin(String path) {
+        return within(asOnWindows(path), "/admin") || within(asOnWindows(path), "/index.php/admin");
+    }
+
+    /** Windows ignores case, and dots and spaces at the end of a name. */
+    private static String asOnWindows(String path) {
+        return PADDING.matcher(path).replaceAll("").toLowerCase(Locale.ROOT);
     }
 
     private static boolean within(String path, String directory) {

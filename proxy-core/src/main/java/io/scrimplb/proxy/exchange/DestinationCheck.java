@@ -16,13 +16,17 @@ import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.spec.LocalContent;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Applies protection to the place where a request ends up, after it has passed the filters of its route. That destination differs from the
  * requested path after a rewrite, and if an index file or a fallback answers. It is protected by the filters of the route, and by those of
- * a sibling: the application that has the route for the destination, if it leads to the same program.
+ * a sibling: the application that has the route for the destination, if it leads to the same program. As with a condition, a sibling's
+ * protection also covers its paths in another case, and their {@linkplain RequestPath#aliases aliases}.
  *
  * <p>One for each such request; used on its event loop.
  */
@@ -84,7 +88,10 @@ final class DestinationCheck {
                 !route.substitutes().isEmpty() || route.upstream().endpoints().isEmpty();
         RequestHead head = request.head();
         boolean needed = own != null && own.protectsSomePaths() && (mayHaveSubstitutes || own.rewritesPaths());
-        if (!needed && !((mayHaveSubstitutes || rewritten != null) && routes.isDivided(head))) {
+        boolean mayReachSibling = mayHaveSubstitutes || rewritten != null
+                ? routes.isDivided(head)
+                : routes.mayResembleProtectedPath(head);
+        if (!needed && !mayReachSibling) {
             return null;
         }
         return new DestinationCheck(
@@ -113,14 +120,24 @@ final class DestinationCheck {
             route.filters().addSkippedProtection(request, destination, found);
         }
         RequestHead head = request.head();
-        if (routes.isDivided(head)) {
-            List<FilterChain> siblings = siblings(head, destination.decoded());
-            if (destination.anyReading(reading -> !siblings(head, reading).equals(siblings))) {
-                found.add(refused -> RequestPath.AMBIGUOUS);
-            } else {
-                siblings.forEach(sibling -> sibling.addAccessProtection(request, destination, found));
+        if (!routes.isDivided(head)) {
+            return found;
+        }
+        List<FilterChain> siblings = siblings(head, destination.decoded());
+        if (destination.anyReading(reading -> !siblings(head, reading).equals(siblings))) {
+            found.add(refused -> RequestPath.AMBIGUOUS);
+            return found;
+        }
+        Set<FilterChain> protecting = new LinkedHashSet<>(siblings);
+        for (RequestPath.Alias alias : destination.aliases()) {
+            List<FilterChain> ofAlias = siblings(head, alias.path());
+            // A route for /index.php/public is an intended exception from the protection of the directory above it.
+            if (!ofAlias.isEmpty()) {
+                ofAlias.removeAll(siblings(head, alias.directory()));
+                protecting.addAll(ofAlias);
             }
         }
+        protecting.forEach(sibling -> sibling.addAccessProtection(request, destination, found));
         return found;
     }
 
@@ -134,12 +151,13 @@ final class DestinationCheck {
         int slash = 0;
         for (int segments = 0; slash >= 0 && segments <= MAX_PREFIX_SEGMENTS; segments++) {
             String prefix = requested.substring(0, slash);
-            Route other = routes.match(head, prefix + path);
-            if (other != null
-                    && other.filters() != null
-                    && other.filters().decidesAccess()
-                    && (prefix.isEmpty() || other.filters().mayRewrite(prefix + path, path))
-                    && isSibling(other, routes.match(head, prefix + "/"))) {
+            String outside = prefix + path;
+            Predicate<Route> protects = other -> other.filters() != null
+                    && other.decidesAccess()
+                    && (prefix.isEmpty() || other.filters().mayRewrite(outside, path))
+                    && isSibling(other, routes.match(head, prefix + "/"));
+            Route other = routes.match(head, outside, protects);
+            if (other != null && protects.test(other)) {
                 siblings.add(other.filters());
             }
             slash = requested.indexOf('/', slash + 1);

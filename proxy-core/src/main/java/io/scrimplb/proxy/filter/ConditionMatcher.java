@@ -22,9 +22,6 @@ final class ConditionMatcher {
     /** A segment with this end is a script, which gets the rest of the path as an argument. */
     private static final String SCRIPT = ".php";
 
-    /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
-    private static final String FRONT_CONTROLLER = "/index.php/";
-
     private final Condition condition;
     private final List<String> prefixes;
     private final List<String> exactPaths;
@@ -142,14 +139,6 @@ final class ConditionMatcher {
     /** The key of the prefixes or exact paths if one {@linkplain RequestPath#anyReading reading} of a path does not fit them; else null. */
     @Nullable
     String mismatch(String path) {
-        String mismatch = mismatchAsWritten(path);
-        int script = lenient && mismatch != null ? path.indexOf(FRONT_CONTROLLER) : -1;
-        return script < 0
-                ? mismatch
-                : mismatchAsWritten(path.substring(0, script + 1) + path.substring(script + FRONT_CONTROLLER.length()));
-    }
-
-    private @Nullable String mismatchAsWritten(String path) {
         if (!fitsPrefix(path)) {
             return "paths";
         }
@@ -158,6 +147,19 @@ final class ConditionMatcher {
 
     boolean fitsPath(String path) {
         return mismatch(path) == null;
+    }
+
+    /** Whether an {@linkplain RequestPath#aliases alias} of a path fits the prefixes and exact paths. Only protection covers aliases. */
+    boolean fitsAlias(RequestPath path) {
+        if (!lenient || (prefixes.isEmpty() && exactPaths.isEmpty())) {
+            return false;
+        }
+        for (RequestPath.Alias alias : path.aliases()) {
+            if (fitsPath(alias.path())) {
+                return true;
+            }
+        }
+        return false;
     }
 
     boolean readsPath() {
@@ -188,20 +190,11 @@ final class ConditionMatcher {
     private boolean anySegmentHasSuffix(String path) {
         for (int end = 1; end <= path.length(); end++) {
             if ((end == path.length() || RequestPath.SEPARATORS.indexOf(path.charAt(end)) >= 0)
-                    && hasSuffixAt(path, lenient ? withoutPadding(path, end) : end)) {
+                    && hasSuffixAt(path, lenient ? RequestPath.paddingStart(path, end) : end)) {
                 return true;
             }
         }
         return false;
-    }
-
-    /** Windows ignores dots and blanks at the end of a name. */
-    private static int withoutPadding(String path, int end) {
-        int left = end;
-        while (left > 0 && (path.charAt(left - 1) == '.' || path.charAt(left - 1) <= ' ')) {
-            left--;
-        }
-        return left;
     }
 
     private boolean hasSuffixAt(String path, int end) {

@@ -215,14 +215,15 @@ final class ConditionalFilter implements RequestFilter {
                 exemptions[i] = preflight;
             }
         }
-        Verdict verdict = judge(rule, exemptions, path.decoded());
-        return path.anyReading(reading -> judge(rule, exemptions, reading).action != verdict.action)
+        boolean aliasFits = rule.when.fitsAlias(path);
+        Verdict verdict = judge(rule, exemptions, path.decoded(), aliasFits);
+        return path.anyReading(reading -> judge(rule, exemptions, reading, aliasFits).action != verdict.action)
                 ? undecided
                 : verdict;
     }
 
-    private Verdict judge(Rule rule, @Nullable Verdict[] exemptions, String reading) {
-        String mismatch = rule.when.mismatch(reading);
+    private Verdict judge(Rule rule, @Nullable Verdict[] exemptions, String reading, boolean aliasFits) {
+        String mismatch = aliasFits ? null : rule.when.mismatch(reading);
         if (mismatch != null) {
             return new Verdict(null, mismatch);
         }

@@ -304,9 +304,9 @@ public final class FilterChain {
         return rewritesPaths;
     }
 
-    /** Whether a filter may replace the prefix of one decoded path so that it becomes another. */
+    /** Whether a filter may replace the prefix of one decoded path so that it becomes another. Ignores case. */
     public boolean mayRewrite(String from, String to) {
-        return rewrites.stream().anyMatch(rewrite -> to.equals(rewrite.filter().replacePrefix(from)));
+        return rewrites.stream().anyMatch(rewrite -> rewrite.filter().mayRewrite(from, to));
     }
 
     /** Whether any filter decides who may use the application. */

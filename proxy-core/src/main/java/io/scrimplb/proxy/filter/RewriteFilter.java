@@ -133,6 +133,13 @@ final class RewriteFilter implements RequestFilter {
         return null;
     }
 
+    /** Whether replacing a prefix turns one decoded path into another, if case is ignored. */
+    boolean mayRewrite(String from, String to) {
+        return prefixes.stream()
+                .anyMatch(prefix -> RequestPath.isWithin(from, prefix, true)
+                        && to.equalsIgnoreCase(newPrefix + from.substring(prefix.length())));
+    }
+
     /** Other clients often follow no redirect. */
     private static boolean isForPage(RequestHead head) {
         return (head.methodIs("GET") || head.methodIs("HEAD")) && !head.upgrade;

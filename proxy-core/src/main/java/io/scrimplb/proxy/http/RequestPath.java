@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.function.IntPredicate;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Wherever a route or a filter depends on the path, the application gets the {@linkplain #normalised normalised} form that was checked.
  * Reserved characters stay encoded in that form, and programs still disagree about them: Tomcat reads {@code ..;} as the parent directory,
  * Node reads a backslash as a slash, and some frameworks decode twice. A decision is therefore safe only if it holds for {@linkplain
- * #anyReading every reading}.
+ * #anyReading every reading}. Protection reaches further: it ignores case, and also covers the {@linkplain #aliases aliases} of a path.
  *
  * <p>In all strings of this class, one character stands for one byte. Immutable and thread-safe.
  */
@@ -38,6 +39,9 @@ public final class RequestPath {
 
     /** A path also counts as ambiguous if its readings other than the first are together longer than this. This bounds the work. */
     private static final int MAX_READING_BYTES = 48 * 1024;
+
+    /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
+    private static final String FRONT_CONTROLLER = "/index.php/";
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
     private static final Pattern PARAMETERS = Pattern.compile(";[^/]*");
@@ -71,6 +75,14 @@ public final class RequestPath {
     // Computed on first use. Threads may race to do so, because the results are equal and immutable.
     private @Nullable String decoded;
     private @Nullable List<String> readings;
+    private @Nullable List<Alias> aliases;
+
+    /**
+     * Another name under which some programs know the resource at a path.
+     *
+     * @param directory the leading directories that the alias and the path have in common, with a slash at the end
+     */
+    public record Alias(String path, String directory) {}
 
     private RequestPath(String text) {
         this.text = text;
@@ -93,6 +105,16 @@ public final class RequestPath {
             }
         }
         return true;
+    }
+
+    /** False if the {@linkplain #isPlain plain} path in {@code bytes} certainly has no {@link #aliases}. Allocates nothing. */
+    public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (bytes[i] == '.' && (i + 1 == to || bytes[i + 1] == '/')) {
+                return true;
+            }
+        }
+        return Ascii.contains(bytes, from, to, FRONT_CONTROLLER);
     }
 
     /**
@@ -163,17 +185,39 @@ public final class RequestPath {
      * case that must be refused.
      */
     public boolean anyReading(Predicate<String> test) {
-        List<String> all = readings;
-        if (all == null) {
-            all = findReadings();
-            readings = all;
-        }
+        List<String> all = readings();
         for (int i = 0; i < all.size(); i++) {
             if (test.test(all.get(i))) {
                 return true;
             }
         }
         return all.isEmpty();
+    }
+
+    /**
+     * The readings without dots at the end of their segments, which Windows ignores, and without the front controller of PHP. An alias is
+     * only a reason to apply protection. It selects no route and makes no path ambiguous, because such paths are common.
+     */
+    public List<Alias> aliases() {
+        List<Alias> known = aliases;
+        if (known == null) {
+            List<Alias> found = new ArrayList<>(0);
+            for (String reading : readings()) {
+                String unpadded = reading.contains("./") || reading.endsWith(".") ? removePadding(reading) : reading;
+                addAlias(reading, unpadded, found);
+                addAlias(reading, removeFrontController(unpadded), found);
+            }
+            known = List.copyOf(found);
+            aliases = known;
+        }
+        return known;
+    }
+
+    private static void addAlias(String reading, String alias, List<Alias> to) {
+        if (!alias.equals(reading)) {
+            int common = Arrays.mismatch(reading.getBytes(ISO_8859_1), alias.getBytes(ISO_8859_1));
+            to.add(new Alias(alias, reading.substring(0, reading.lastIndexOf('/', common - 1) + 1)));
+        }
     }
 
     /** Whether some program finds a dot segment in this path, or takes its first segment for a host. */
@@ -183,6 +227,15 @@ public final class RequestPath {
     }
 
     /** Returns an empty list if there are too many. */
+    private List<String> readings() {
+        List<String> known = readings;
+        if (known == null) {
+            known = findReadings();
+            readings = known;
+        }
+        return known;
+    }
+
     private List<String> findReadings() {
         if (isPlain(text.getBytes(ISO_8859_1), 0, text.length())) {
             return List.of(text);
@@ -326,6 +379,40 @@ public final class RequestPath {
             trimmed.append('/').append(path, from, to);
         }
         return trimmed.toString();
+    }
+
+    /** Removes dots and blanks from the end of each segment, and leaves out a segment that has nothing else. Dot segments stay. */
+    private static String removePadding(String path) {
+        StringBuilder kept = new StringBuilder(path.length());
+        for (int slash = 0, end; slash < path.length(); slash = end) {
+            end = segmentEnd(path, slash + 1);
+            int to = paddingStart(path, end);
+            if (to > slash + 1) {
+                kept.append(path, slash, to);
+            } else if (end - slash <= 3 && path.regionMatches(slash, "/..", 0, end - slash)) {
+                kept.append(path, slash, end);
+            }
+        }
+        return orRoot(kept.toString());
+    }
+
+    /** The index of the dots and blanks that stand directly before {@code end}. Windows ignores them at the end of a name. */
+    public static int paddingStart(String path, int end) {
+        int start = end;
+        while (start > 0 && (path.charAt(start - 1) == '.' || path.charAt(start - 1) <= ' ')) {
+            start--;
+        }
+        return start;
+    }
+
+    private static String removeFrontController(String path) {
+        int dot = FRONT_CONTROLLER.indexOf('.');
+        for (int at = path.indexOf('.'); at >= 0; at = path.indexOf('.', at + 1)) {
+            if (path.regionMatches(true, at - dot, FRONT_CONTROLLER, 0, FRONT_CONTROLLER.length())) {
+                return path.substring(0, at - dot + 1) + path.substring(at - dot + FRONT_CONTROLLER.length());
+            }
+        }
+        return path;
     }
 
     /** A client can send thousands of segments, so they are found by their indexes and not made into strings. */

@@ -3,6 +3,7 @@ package io.scrimplb.proxy.routing;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +45,14 @@ final class HostIndex {
 
     /** Finds the route of a request. The exact name wins, then the longest wildcard whose paths match. */
     @Nullable
-    Route match(byte[] host, int hostOffset, int hostLength, byte[] path, int pathOffset, int pathLength) {
+    Route match(
+            byte[] host,
+            int hostOffset,
+            int hostLength,
+            byte[] path,
+            int pathOffset,
+            int pathLength,
+            Predicate<Route> ignoresCase) {
         Route found = null;
         long state = table.start();
         for (int i = hostLength - 1; i > 0; i--) {
@@ -52,7 +60,7 @@ final class HostIndex {
             state = table.step(state, b);
             if (b == '.' && wildcards > 0) {
                 PathIndex paths = get(NameHashTable.hash(state), host, hostOffset + i, hostLength - i);
-                Route longer = paths == null ? null : paths.match(path, pathOffset, pathLength);
+                Route longer = paths == null ? null : paths.match(path, pathOffset, pathLength, ignoresCase);
                 found = longer == null ? found : longer;
             }
         }
@@ -62,7 +70,7 @@ final class HostIndex {
         }
         state = table.step(state, lower(host[hostOffset]));
         PathIndex paths = get(NameHashTable.hash(state), host, hostOffset, hostLength);
-        Route exact = paths == null ? null : paths.match(path, pathOffset, pathLength);
+        Route exact = paths == null ? null : paths.match(path, pathOffset, pathLength, ignoresCase);
         return exact == null ? found : exact;
     }
 
@@ -154,7 +162,7 @@ final class HostIndex {
         return backwards;
     }
 
-    private static byte lower(byte b) {
+    static byte lower(byte b) {
         return b >= 'A' && b <= 'Z' ? (byte) (b + 32) : b;
     }
 

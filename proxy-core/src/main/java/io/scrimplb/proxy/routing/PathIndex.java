@@ -2,12 +2,20 @@ package io.scrimplb.proxy.routing;
 
 import java.util.Collection;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The routes of one host by path prefix. The longest prefix that matches whole segments wins. Immutable. */
 interface PathIndex {
+    Predicate<Route> NO_ROUTE = route -> false;
+
+    default @Nullable Route match(byte[] path, int offset, int length) {
+        return match(path, offset, length, NO_ROUTE);
+    }
+
+    /** @param ignoresCase selects the routes whose prefixes also match in another ASCII case. Of equally long prefixes, the exact one wins */
     @Nullable
-    Route match(byte[] path, int offset, int length);
+    Route match(byte[] path, int offset, int length, Predicate<Route> ignoresCase);
 
     /** Number of prefixes. */
     int size();

@@ -3,11 +3,13 @@ package io.scrimplb.proxy.routing;
 import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +35,8 @@ final class PathList implements PathIndex {
     /** @param byPrefix at least one */
     static PathList of(Map<String, Route> byPrefix) {
         List<Map.Entry<String, Route>> sorted = new ArrayList<>(byPrefix.entrySet());
-        sorted.sort(Comparator.comparingInt(entry -> entry.getKey().length()));
+        sorted.sort(Comparator.comparingInt(
+                entry -> RequestPath.bare(entry.getKey()).length()));
         PathList chain = null;
         for (Map.Entry<String, Route> entry : sorted) {
             String bare = RequestPath.bare(entry.getKey());
@@ -47,16 +50,28 @@ final class PathList implements PathIndex {
     }
 
     @Override
-    public @Nullable Route match(byte[] path, int offset, int length) {
+    public @Nullable Route match(byte[] path, int offset, int length, Predicate<Route> ignoresCase) {
+        PathList inOtherCase = null;
         for (PathList paths = this; paths != null; paths = paths.shorter) {
-            if (matches(paths.prefix, path, offset, length)) {
+            int size = paths.prefix.length;
+            if (inOtherCase != null && size < inOtherCase.prefix.length) {
+                break;
+            }
+            if (!matchesIgnoringCase(paths.prefix, path, offset, length)) {
+                continue;
+            }
+            if (Arrays.equals(paths.prefix, 0, size, path, offset, offset + size)) {
                 return paths.route;
             }
+            if (ignoresCase.test(paths.route)) {
+                inOtherCase = paths;
+            }
         }
-        return null;
+        return inOtherCase == null ? null : inOtherCase.route;
     }
 
-    private static boolean matches(byte[] prefix, byte[] path, int offset, int length) {
+    /** Whether a path begins with the whole segments of a prefix, in any ASCII case. */
+    static boolean matchesIgnoringCase(byte[] prefix, byte[] path, int offset, int length) {
         int size = prefix.length;
         if (size > length) {
             return false;
@@ -65,7 +80,7 @@ final class PathList implements PathIndex {
             return false;
         }
         for (int i = 0; i < size; i++) {
-            if (prefix[i] != path[offset + i]) {
+            if (HostIndex.lower(prefix[i]) != HostIndex.lower(path[offset + i])) {
                 return false;
             }
         }

@@ -2,7 +2,6 @@ package io.scrimplb.proxy.routing;
 
 import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
@@ -11,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,68 +18,77 @@ import org.jspecify.annotations.Nullable;
  * slash.
  */
 final class PathTable implements PathIndex {
-    private final NameHashTable<Route> table;
+    /** By prefix in lower case. Each list has the prefixes that differ only in case, which is nearly always a single one. */
+    private final NameHashTable<PathList> table;
+
     private final List<Route> routes;
+    private final int size;
     /** Length of the longest prefix in bytes. Nothing after it is read. */
     private final int longest;
 
     PathTable(Map<String, Route> byPrefix) {
-        Map<String, Route> byBarePrefix = new HashMap<>();
-        int bytes = 0;
-        for (Map.Entry<String, Route> entry : byPrefix.entrySet()) {
-            String bare = RequestPath.bare(entry.getKey());
-            byBarePrefix.put(bare, entry.getValue());
-            bytes = Math.max(bytes, utf8(bare).length);
-        }
-        NameHashTable<Route> none = NameHashTable.empty(PathTable::utf8);
-        table = none.with(byBarePrefix);
+        Map<String, Map<String, Route>> spellings = new HashMap<>();
+        byPrefix.forEach((prefix, route) -> spellings
+                .computeIfAbsent(key(RequestPath.bare(prefix)), first -> new HashMap<>(2))
+                .put(prefix, route));
+        Map<String, PathList> lists = new HashMap<>();
+        spellings.forEach((key, alike) -> lists.put(key, PathList.of(alike)));
+        NameHashTable<PathList> none = NameHashTable.empty(key -> key.getBytes(StandardCharsets.ISO_8859_1));
+        table = none.with(lists);
         Set<Route> distinct = Collections.newSetFromMap(new IdentityHashMap<>());
         distinct.addAll(byPrefix.values());
         routes = List.copyOf(distinct);
-        longest = bytes;
+        size = byPrefix.size();
+        longest = lists.keySet().stream().mapToInt(String::length).max().orElse(0);
+    }
+
+    /** The bytes of a prefix in UTF-8, with ASCII letters in lower case. */
+    private static String key(String prefix) {
+        byte[] bytes = prefix.getBytes(StandardCharsets.UTF_8);
+        for (int i = 0; i < bytes.length; i++) {
+            bytes[i] = HostIndex.lower(bytes[i]);
+        }
+        return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
     @Override
-    public @Nullable Route match(byte[] path, int offset, int length) {
+    public @Nullable Route match(byte[] path, int offset, int length, Predicate<Route> ignoresCase) {
         Route found = null;
         long state = table.start();
         for (int i = 0; i <= length && i <= longest; i++) {
             if (i == length || path[offset + i] == '/') {
-                Route longer = get(NameHashTable.hash(state), path, offset, i);
+                PathList alike = get(NameHashTable.hash(state), path, offset, i);
+                Route longer = alike == null ? null : alike.match(path, offset, i, ignoresCase);
                 found = longer == null ? found : longer;
             }
             if (i < length) {
-                state = table.step(state, path[offset + i]);
+                state = table.step(state, HostIndex.lower(path[offset + i]));
             }
         }
         return found;
     }
 
-    private @Nullable Route get(int hash, byte[] path, int offset, int length) {
+    private @Nullable PathList get(int hash, byte[] path, int offset, int length) {
         for (int away = table.next(hash, 0); away >= 0; away = table.next(hash, away + 1)) {
-            NameHashTable.Entry<Route> entry = table.entry(hash, away);
-            if (Arrays.equals(entry.name, 0, entry.name.length, path, offset, offset + length)) {
+            NameHashTable.Entry<PathList> entry = table.entry(hash, away);
+            if (entry.name.length == length && PathList.matchesIgnoringCase(entry.name, path, offset, length)) {
                 return entry.value;
             }
         }
         return null;
     }
 
-    private static byte[] utf8(String prefix) {
-        return prefix.getBytes(StandardCharsets.UTF_8);
-    }
-
     @Override
     public int size() {
-        return table.size();
+        return size;
     }
 
     @Override
     public Map<String, Route> byPrefix() {
         Map<String, Route> all = new HashMap<>();
-        for (byte[] prefix : table.names()) {
-            String bare = new String(prefix, StandardCharsets.UTF_8);
-            all.put(bare.isEmpty() ? "/" : bare, Objects.requireNonNull(table.get(bare)));
+        for (byte[] key : table.names()) {
+            all.putAll(Objects.requireNonNull(table.get(new String(key, StandardCharsets.ISO_8859_1)))
+                    .byPrefix());
         }
         return all;
     }

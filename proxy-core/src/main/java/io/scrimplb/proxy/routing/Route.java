@@ -27,6 +27,11 @@ public record Route(
         this(filters, upstream, counters, false, upstream.substitutes());
     }
 
+    /** Whether one of its filters decides who may use the application. */
+    public boolean decidesAccess() {
+        return filters != null && filters.decidesAccess();
+    }
+
     /** The same route without the redirect to https. */
     public Route asPlain() {
         return new Route(filters, upstream, counters, true, substitutes);

@@ -1,6 +1,7 @@
 package io.scrimplb.proxy.routing;
 
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -31,7 +32,12 @@ public final class RouteTable {
     private final RequestCounters unrouted;
     private final int size;
 
-    private RouteTable(HostIndex hosts, @Nullable PathIndex anyHost, RequestCounters unrouted, int size) {
+    /** Whether a route for a path other than the root has ever decided about access. Until then, no request pays for that case. */
+    private final boolean mayProtectPaths;
+
+    private RouteTable(
+            HostIndex hosts, @Nullable PathIndex anyHost, RequestCounters unrouted, int size, boolean mayProtectPaths) {
+        this.mayProtectPaths = mayProtectPaths;
         this.hosts = hosts;
         this.anyHost = anyHost;
         this.unrouted = unrouted;
@@ -44,7 +50,7 @@ public final class RouteTable {
      * @param unrouted counts requests without a route
      */
     public static RouteTable empty(RequestCounters unrouted) {
-        return new RouteTable(HostIndex.EMPTY, null, unrouted, 0);
+        return new RouteTable(HostIndex.EMPTY, null, unrouted, 0, false);
     }
 
     /**
@@ -82,7 +88,12 @@ public final class RouteTable {
                 named.put(key(host), paths);
             }
         }
-        return new RouteTable(named.isEmpty() ? hosts : hosts.with(named), any, unrouted, count);
+        boolean protects = mayProtectPaths
+                || shared.keySet().stream()
+                        .flatMap(byPrefix -> byPrefix.entrySet().stream())
+                        .anyMatch(entry ->
+                                !entry.getKey().equals("/") && entry.getValue().decidesAccess());
+        return new RouteTable(named.isEmpty() ? hosts : hosts.with(named), any, unrouted, count, protects);
     }
 
     /** Selects one host for each compiled form. */
@@ -124,28 +135,61 @@ public final class RouteTable {
      */
     public @Nullable Route match(
             byte[] host, int hostOffset, int hostLength, byte[] path, int pathOffset, int pathLength) {
-        Route route = hosts.match(host, hostOffset, hostLength, path, pathOffset, pathLength);
-        return route != null || anyHost == null ? route : anyHost.match(path, pathOffset, pathLength);
+        return match(host, hostOffset, hostLength, path, pathOffset, pathLength, PathIndex.NO_ROUTE);
+    }
+
+    private @Nullable Route match(
+            byte[] host,
+            int hostOffset,
+            int hostLength,
+            byte[] path,
+            int pathOffset,
+            int pathLength,
+            Predicate<Route> ignoresCase) {
+        Route route = hosts.match(host, hostOffset, hostLength, path, pathOffset, pathLength, ignoresCase);
+        return route != null || anyHost == null ? route : anyHost.match(path, pathOffset, pathLength, ignoresCase);
     }
 
     /** Finds the route for the path of a request as it is written. Allocates nothing. */
     public @Nullable Route match(RequestHead head) {
-        int hostLength = head.hostEnd - head.hostStart;
         return head.hasPath()
-                ? match(
-                        head.bytes,
-                        head.hostStart,
-                        hostLength,
-                        head.bytes,
-                        head.pathStart,
-                        head.pathEnd - head.pathStart)
-                : match(head.bytes, head.hostStart, hostLength, ROOT, 0, ROOT.length);
+                ? match(head, head.bytes, head.pathStart, head.pathEnd, PathIndex.NO_ROUTE)
+                : match(head, ROOT, 0, ROOT.length, PathIndex.NO_ROUTE);
     }
 
     /** Finds the route for the host of a request and another path, in which each character stands for a byte. */
     public @Nullable Route match(RequestHead head, String path) {
-        byte[] bytes = path.getBytes(StandardCharsets.ISO_8859_1);
-        return match(head.bytes, head.hostStart, head.hostEnd - head.hostStart, bytes, 0, bytes.length);
+        return match(head, path, PathIndex.NO_ROUTE);
+    }
+
+    /**
+     * The same as {@link #match(RequestHead, String)}, except that the prefixes of some routes also match in another ASCII case.
+     *
+     * @param ignoresCase selects these routes
+     */
+    public @Nullable Route match(RequestHead head, String path, Predicate<Route> ignoresCase) {
+        return match(head, path.getBytes(StandardCharsets.ISO_8859_1), 0, path.length(), ignoresCase);
+    }
+
+    private @Nullable Route match(RequestHead head, byte[] path, int from, int to, Predicate<Route> ignoresCase) {
+        return match(head.bytes, head.hostStart, head.hostEnd - head.hostStart, path, from, to - from, ignoresCase);
+    }
+
+    /**
+     * Whether the path of a request, in another case or by an {@linkplain RequestPath#aliases alias}, may belong to another route that
+     * decides about access. Allocates nothing for a plain path without aliases.
+     */
+    public boolean mayResembleProtectedPath(RequestHead head) {
+        if (!mayProtectPaths || !head.hasPath() || !isDivided(head)) {
+            return false;
+        }
+        if (RequestPath.isPlain(head.bytes, head.pathStart, head.pathEnd)
+                && !RequestPath.mayHaveAliases(head.bytes, head.pathStart, head.pathEnd)) {
+            return match(head, head.bytes, head.pathStart, head.pathEnd, Route::decidesAccess) != match(head);
+        }
+        return !head.path().aliases().isEmpty()
+                || head.path()
+                        .anyReading(reading -> match(head, reading, Route::decidesAccess) != match(head, reading));
     }
 
     /**

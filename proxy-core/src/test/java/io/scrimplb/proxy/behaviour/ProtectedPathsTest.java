@@ -139,6 +139,74 @@ class ProtectedPathsTest {
         assertThat(outcome(sent)).isEqualTo(got);
     }
 
+    @ParameterizedTest
+    @CsvSource(delimiter = '|', textBlock = """
+        /ADMIN                  | 403
+        /Admin/users%2F1        | 403
+        /%41dmin                | 403
+        /index.php/admin/users  | 403
+        /INDEX.php./Admin.      | 403
+        /admin.                 | 403
+        /admin../users          | 403
+        /admin%20.              | 403
+        /.../admin              | 403
+        /shop/index.php/orders  | 403
+        /shop./orders           | 403
+        /admin%20               | 400
+        /ADMIN;x                | 400
+        /Administrator          | /Administrator
+        /admin.html             | /admin.html
+        /wiki/Admin_Inc.        | /wiki/Admin_Inc.
+        /index.php/news/admin   | /index.php/news/admin
+        """)
+    void aRouteProtectsTheSameSpellingsOfAPathAsACondition(String sent, String got) throws IOException {
+        SpecBuilder spec = SpecBuilder.webTo(endpoint.address())
+                .filters(when("paths=/admin,/Shop/orders", NOBODY))
+                .upstream(application("open", endpoint))
+                .upstream(application("admin", endpoint, NOBODY))
+                .upstream(application("mounted", endpoint, rewrite("/m /")))
+                .upstream(application("mounted-admin", endpoint, NOBODY, rewrite("/m/admin /admin")))
+                .upstream(application("mounted-orders", endpoint, NOBODY, rewrite("/m/Shop/orders /Shop/orders")))
+                .route("mounted.test", "/m", "mounted")
+                .route("mounted.test", "/m/admin", "mounted-admin")
+                .route("mounted.test", "/m/Shop/orders", "mounted-orders");
+        for (String host : List.of("few.test", "many.test")) {
+            spec.route(host, "/", "open").route(host, "/admin", "admin").route(host, "/Shop/orders", "admin");
+        }
+        IntStream.range(0, 20).forEach(i -> spec.route("many.test", "/other" + i, "open"));
+        proxy.start(spec);
+
+        int status = got.startsWith("/") ? 200 : Integer.parseInt(got);
+        assertThat(outcome(sent)).isEqualTo(got);
+        assertThat(proxy.client().get("few.test", sent).status()).isEqualTo(status);
+        assertThat(proxy.client().get("many.test", sent).status()).isEqualTo(status);
+        assertThat(proxy.client().get("mounted.test", "/m" + sent).status()).isEqualTo(status);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "/index.php/s/photo, /index.php/s/photo",
+        "/index.php/s/TOOL, /index.php/s/TOOL",
+        "/index.php/s/Private, /index.php/s/Private",
+        "/index.php/s/private, 403",
+        "/index.php/s/PRIVATE., 403",
+        "/index.php/files, 403"
+    })
+    void aPathThatOnlyResemblesAProtectedOneStaysOpenIfItHasItsOwnRouteOrProgram(String sent, String got)
+            throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .filters(NOBODY)
+                .upstream(application("shares", endpoint))
+                .upstream(application("private", endpoint, NOBODY))
+                .upstream(application("tool", proxy.with(HttpEndpoint.named("tool")), NOBODY))
+                .route("*", "/index.php/s", "shares")
+                .route("*", "/index.php/s/Private", "shares")
+                .route("*", "/index.php/s/private", "private")
+                .route("*", "/index.php/s/tool", "tool"));
+
+        assertThat(outcome(sent)).isEqualTo(got);
+    }
+
     @Test
     void aLongUrlInsideAPathIsNotAmbiguous() throws IOException {
         String target = "/api/resize/https%3A%2F%2Fb.test%2Fa%2520b%2F" + "a".repeat(1500)
