@@ -62,7 +62,7 @@ final class DestinationCheck {
         this.forwarded = path.text();
         add(protectionOf(path, request));
         if (route.substitutes().size() > MAX_PREDICTED_SUBSTITUTES
-                || route.substitutes().stream().anyMatch(name -> isProtectedSubstitute(name, path, request))) {
+                || route.substitutes().stream().anyMatch(name -> mayBeProtected(name, path, request))) {
             filters.add(new FileQuestion());
         } else if (route.upstream().endpoints().isEmpty() && hostHasProtection(request.head())) {
             // The request may wait for an endpoint, whose substitutes are not known yet.
@@ -83,7 +83,7 @@ final class DestinationCheck {
     static @Nullable DestinationCheck of(
             Route route, RouteTable routes, ParsedRequest request, @Nullable RewrittenTarget target) {
         FilterChain own = route.filters();
-        String rewritten = target == null ? null : target.path();
+        RequestPath rewritten = target == null ? null : target.path();
         boolean mayHaveSubstitutes =
                 !route.substitutes().isEmpty() || route.upstream().endpoints().isEmpty();
         RequestHead head = request.head();
@@ -95,7 +95,7 @@ final class DestinationCheck {
             return null;
         }
         return new DestinationCheck(
-                route, routes, request, rewritten == null ? head.path() : RequestPath.of(rewritten));
+                route, routes, request, rewritten == null ? head.path() : rewritten);
     }
 
     /** The next filter that the request has to pass; null if it may be forwarded. */
@@ -186,10 +186,14 @@ final class DestinationCheck {
     }
 
     /** @param name see {@link LocalContent#substitutes} */
-    private boolean isProtectedSubstitute(String name, RequestPath path, ParsedRequest request) {
+    private boolean mayBeProtected(String name, RequestPath path, ParsedRequest request) {
         boolean isFallback = name.startsWith("/");
         if (!isFallback && !path.decoded().endsWith("/")) {
             return false;
+        }
+        if (!isFallback && path.anyReading(reading -> !reading.equals(path.decoded()))) {
+            // Finding the readings again for each index file would multiply the work.
+            return true;
         }
         String file = (isFallback ? "" : path.decoded()) + RequestPath.bytesOf(name);
         return !filters.containsAll(protectionOf(RequestPath.of(RequestPath.encode(file)), request));

@@ -40,14 +40,16 @@ final class RequestRouter {
         if (plain) {
             return applicationOf(found);
         }
-        if (routes.isDivided(head)) {
-            head.normalisePath();
-            return applicationOf(matchAllReadings(head, routes));
+        boolean divided = routes.isDivided(head);
+        if (!divided && (found == null || found.filters() == null || !found.filters().readsPath())) {
+            return applicationOf(found);
         }
-        if (found != null && found.filters() != null && found.filters().readsPath()) {
-            head.normalisePath();
+        if (head.path().isTooLong()) {
+            reply = RequestPath.AMBIGUOUS;
+            return null;
         }
-        return applicationOf(found);
+        head.normalisePath();
+        return applicationOf(divided ? matchAllReadings(head, routes) : found);
     }
 
     /** An application that is routed for {@code /public} must not get a path that it may read as {@code /admin}. */

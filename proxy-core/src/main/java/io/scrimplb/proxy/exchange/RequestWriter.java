@@ -9,6 +9,7 @@ import io.scrimplb.proxy.http.HeaderEdits;
 import io.scrimplb.proxy.http.HeaderField;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.RequestHead;
+import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.http.RequestIds;
 import io.scrimplb.proxy.spec.LimitSpec;
 import io.scrimplb.proxy.spec.SiteSpec;
@@ -111,10 +112,10 @@ public final class RequestWriter {
     }
 
     private static void target(RequestHead head, @Nullable RewrittenTarget rewritten, HeadBuffer out) {
-        String path = rewritten == null ? null : rewritten.path();
+        RequestPath path = rewritten == null ? null : rewritten.path();
         int end = rewritten != null && rewritten.isPreflight() ? head.pathEnd : head.targetEnd;
         if (path != null) {
-            out.put(path.getBytes(StandardCharsets.ISO_8859_1));
+            out.put(path.text().getBytes(StandardCharsets.ISO_8859_1));
             out.put(head.bytes, head.pathEnd, end);
             return;
         }

@@ -189,12 +189,20 @@ final class ConditionMatcher {
 
     private boolean anySegmentHasSuffix(String path) {
         for (int end = 1; end <= path.length(); end++) {
-            if ((end == path.length() || RequestPath.SEPARATORS.indexOf(path.charAt(end)) >= 0)
-                    && hasSuffixAt(path, lenient ? RequestPath.paddingStart(path, end) : end)) {
+            if ((end == path.length() || RequestPath.isSeparator(path.charAt(end)))
+                    && hasSuffixAt(path, lenient ? withoutPadding(path, end) : end)) {
                 return true;
             }
         }
         return false;
+    }
+
+    private static int withoutPadding(String path, int end) {
+        int left = end;
+        while (left > 0 && RequestPath.isPadding(path.charAt(left - 1))) {
+            left--;
+        }
+        return left;
     }
 
     private boolean hasSuffixAt(String path, int end) {

@@ -93,14 +93,14 @@ final class RewriteFilter implements RequestFilter {
             return null;
         }
         if (whole) {
-            target.path(path, null, null);
+            target.path(RequestPath.of(path), null, null);
         } else {
             LocalReply reply = replacePrefix(request, target);
             if (reply != null || target.path() == null) {
                 return reply;
             }
         }
-        request.explain(() -> "the application gets " + target.path() + head.text(head.pathEnd, head.targetEnd));
+        request.explain(() -> "the application gets " + Objects.requireNonNull(target.path()).text() + head.text(head.pathEnd, head.targetEnd));
         return null;
     }
 
@@ -121,9 +121,9 @@ final class RewriteFilter implements RequestFilter {
                     .withHeader("Location", encoded(prefix) + "/" + head.text(head.pathEnd, head.targetEnd));
         }
         String inside = RequestPath.bare(path);
-        String rewritten = rest.isEmpty() ? path : inside + rest;
+        RequestPath rewritten = RequestPath.of(rest.isEmpty() ? path : inside + rest);
         // No program may find a way out of the new prefix.
-        if (RequestPath.of(rewritten).anyReading(reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
+        if (rewritten.anyReading(reading -> !RequestPath.isWithin(reading, newPrefix, false))) {
             return RequestPath.AMBIGUOUS;
         }
         target.path(rewritten, inside, encoded(prefix));

@@ -24,7 +24,7 @@ public final class RewrittenTarget implements ResponseStage {
     private final String scheme;
     private final String authority;
     private @Nullable String host;
-    private @Nullable String path;
+    private @Nullable RequestPath path;
     private boolean preflight;
 
     /** The prefix as the application knows it, and as the client does. Without a slash at the end; null if none was replaced. */
@@ -43,8 +43,8 @@ public final class RewrittenTarget implements ResponseStage {
         return host;
     }
 
-    /** Percent-encoded, without the query; null if the client's stays. */
-    public @Nullable String path() {
+    /** Null if the client's stays. */
+    public @Nullable RequestPath path() {
         return path;
     }
 
@@ -67,7 +67,7 @@ public final class RewrittenTarget implements ResponseStage {
         return first;
     }
 
-    void path(String wanted, @Nullable String applicationPrefix, @Nullable String clientPrefix) {
+    void path(RequestPath wanted, @Nullable String applicationPrefix, @Nullable String clientPrefix) {
         path = wanted;
         inside = applicationPrefix;
         outside = clientPrefix;
@@ -75,7 +75,7 @@ public final class RewrittenTarget implements ResponseStage {
 
     /** Bytes of heap whose number a client can choose. */
     public int keptBytes() {
-        return authority.length() + (path == null ? 0 : path.length());
+        return authority.length() + (path == null ? 0 : path.text().length());
     }
 
     @Override
@@ -133,7 +133,7 @@ public final class RewrittenTarget implements ResponseStage {
             return sent;
         }
         if (outside.length() > inside.length()
-                && !sent.equals(path + "/")
+                && !sent.equals(Objects.requireNonNull(path).text() + "/")
                 && RequestPath.isWithin(sent, outside, false)) {
             // The application has read X-Forwarded-Prefix, and does not just add a slash to what it got.
             return sent;

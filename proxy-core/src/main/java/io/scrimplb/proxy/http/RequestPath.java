@@ -9,8 +9,9 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.function.IntPredicate;
 import java.util.function.Predicate;
-import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,44 +32,55 @@ public final class RequestPath {
     public static final LocalReply AMBIGUOUS = LocalReply.ambiguousPath(
             "servers read this path in different ways; remove semicolons, backslashes and unnecessary percent-encoding from it");
 
-    /** Characters that end a segment or the path for some programs. */
-    public static final String SEPARATORS = "/\\;?#";
-
     /** A path with more readings counts as ambiguous. A file name that contains every punctuation mark has about 30. */
     private static final int MAX_READINGS = 64;
 
-    /** A path also counts as ambiguous if its readings other than the first are together longer than this. This bounds the work. */
-    private static final int MAX_READING_BYTES = 48 * 1024;
+    /**
+     * A path also counts as ambiguous if checking it takes more work than this, so that a crafted path cannot occupy an event loop. Each
+     * pass over a reading counts the {@link #cost} of that reading. A path of 8 KiB with encoded slashes stays within the limit.
+     */
+    private static final int MAX_WORK = 160 * 1024;
+
+    /** Passes for normalising a path, decoding it and finding its first reading. They are limited separately, by {@link #isTooLong}. */
+    private static final int PASSES_PER_PATH = 6;
+
+    /** Passes over each reading for choosing its steps, finding its aliases and comparing it with rules. Each step is a further pass. */
+    private static final int PASSES_PER_READING = 3;
 
     /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
     private static final String FRONT_CONTROLLER = "/index.php/";
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
-    private static final Pattern PARAMETERS = Pattern.compile(";[^/]*");
-    private static final Pattern AUTHORITY = Pattern.compile("^//+[^/]*");
-    private static final String OVERLONG_STARTS = "\u00c0\u00c1\u00e0\u00f0";
-    private static final Pattern OVERLONG =
-            Pattern.compile("(?:[\\xc0\\xc1]|(?:\\xe0|\\xf0\\x80)[\\x80\\x81])[\\x80-\\xbf]");
+    private static final String BLANKS =
+            IntStream.rangeClosed(0, ' ').mapToObj(Character::toString).collect(Collectors.joining());
 
-    /** What programs do to a path. A reading is the result of any number of these steps, in any order. */
-    private static final List<UnaryOperator<String>> STEPS = List.of(
-            path -> decode(path, b -> true),
+    /**
+     * One thing that programs do to a path.
+     *
+     * @param triggers it changes only a path that has one of these characters. A slash or a dot counts only directly after a slash
+     * @param edit changes the bytes of a path in place, and returns their new number
+     */
+    private record Step(String triggers, ToIntFunction<byte[]> edit) {}
+
+    /** A reading is the result of any number of these steps, in any order. */
+    private static final List<Step> STEPS = List.of(
+            new Step("%", path -> decode(path, b -> true)),
             // Jetty and Spring leave encoded slashes alone.
-            path -> decode(path, b -> b != '/'),
-            RequestPath::mergeSlashes,
-            RequestPath::removeDotSegments,
+            new Step("%", path -> decode(path, b -> b != '/')),
+            new Step("/", RequestPath::mergeSlashes),
+            new Step(".", RequestPath::removeDotSegments),
             // Servlet containers remove parameters, and some routers stop at the first one.
-            path -> path.contains(";") ? PARAMETERS.matcher(path).replaceAll("") : path,
-            path -> before(path, ";"),
+            new Step(";", RequestPath::removeParameters),
+            new Step(";", path -> indexOf(path, ';', 0)),
             // Windows and the URL Standard.
-            path -> path.replace('\\', '/'),
+            new Step("\\", RequestPath::replaceBackslashes),
             // A URL parser may find a host, a query or a fragment in the path. A C string ends at a NUL.
-            path -> path.startsWith("//") ? orRoot(AUTHORITY.matcher(path).replaceFirst("")) : path,
-            path -> before(path, "?#\0"),
+            new Step("/", RequestPath::removeHost),
+            new Step("?#\0", RequestPath::removeQuery),
             // Windows and older versions of Spring.
-            RequestPath::trimSegments,
+            new Step(BLANKS, RequestPath::trimSegments),
             // Old decoders accept overlong UTF-8, such as %c0%af for a slash.
-            RequestPath::shortenUtf8);
+            new Step("\u00c0\u00c1\u00e0\u00f0", RequestPath::shortenUtf8));
 
     private final String text;
 
@@ -107,14 +119,20 @@ public final class RequestPath {
         return true;
     }
 
-    /** False if the {@linkplain #isPlain plain} path in {@code bytes} certainly has no {@link #aliases}. Allocates nothing. */
+    /** False if the {@linkplain #isPlain plain} path or the reading in {@code bytes} has no {@link #aliases}. Allocates nothing. */
     public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
-        for (int i = from; i < to; i++) {
-            if (bytes[i] == '.' && (i + 1 == to || bytes[i + 1] == '/')) {
+        int size = FRONT_CONTROLLER.length();
+        for (int end = from + 1; end <= to; end++) {
+            if (end < to && bytes[end] != '/') {
+                continue;
+            }
+            int start = end + 1 - size;
+            if (isPadding(bytes[end - 1])
+                    || (end < to && start >= from && Ascii.equals(bytes, start, end + 1, FRONT_CONTROLLER))) {
                 return true;
             }
         }
-        return Ascii.contains(bytes, from, to, FRONT_CONTROLLER);
+        return false;
     }
 
     /**
@@ -151,6 +169,11 @@ public final class RequestPath {
         return null;
     }
 
+    /** Whether a path that is not plain must be refused before it is even normalised, because that would take too much work. */
+    public boolean isTooLong() {
+        return PASSES_PER_PATH * cost(text.getBytes(ISO_8859_1)) > MAX_WORK;
+    }
+
     /** The path as it is written in a request. */
     public String text() {
         return text;
@@ -161,7 +184,7 @@ public final class RequestPath {
      * stays as it is, including {@code %2F} and {@code %25}. The result is never longer than this path.
      */
     public RequestPath normalised() {
-        String normal = removeDotSegments(mergeSlashes(decode(text, RequestPath::isUnreserved)));
+        String normal = resolve(edit(text, path -> decode(path, RequestPath::isUnreserved)));
         return normal.equals(text) ? this : new RequestPath(normal);
     }
 
@@ -169,7 +192,7 @@ public final class RequestPath {
     public String decoded() {
         String known = decoded;
         if (known == null) {
-            known = removeDotSegments(mergeSlashes(decode(text)));
+            known = isPlain() ? text : resolve(decode(text));
             decoded = known;
         }
         return known;
@@ -203,9 +226,12 @@ public final class RequestPath {
         if (known == null) {
             List<Alias> found = new ArrayList<>(0);
             for (String reading : readings()) {
-                String unpadded = reading.contains("./") || reading.endsWith(".") ? removePadding(reading) : reading;
+                if (!mayHaveAliases(reading.getBytes(ISO_8859_1), 0, reading.length())) {
+                    continue;
+                }
+                String unpadded = edit(reading, RequestPath::removePadding);
                 addAlias(reading, unpadded, found);
-                addAlias(reading, removeFrontController(unpadded), found);
+                addAlias(reading, edit(unpadded, RequestPath::removeFrontController), found);
             }
             known = List.copyOf(found);
             aliases = known;
@@ -223,7 +249,11 @@ public final class RequestPath {
     /** Whether some program finds a dot segment in this path, or takes its first segment for a host. */
     public boolean mayLoseSegments() {
         return anyReading(
-                path -> path.startsWith("//") || !removeDotSegments(path).equals(path));
+                path -> path.startsWith("//") || !edit(path, RequestPath::removeDotSegments).equals(path));
+    }
+
+    private boolean isPlain() {
+        return isPlain(text.getBytes(ISO_8859_1), 0, text.length());
     }
 
     /** Returns an empty list if there are too many. */
@@ -237,26 +267,59 @@ public final class RequestPath {
     }
 
     private List<String> findReadings() {
-        if (isPlain(text.getBytes(ISO_8859_1), 0, text.length())) {
+        if (isPlain()) {
             return List.of(text);
         }
         // Configured paths are not encoded, so every reading has the unambiguous escapes decoded.
         List<String> found = new ArrayList<>();
-        found.add(decode(text, b -> !isUnreserved(b) && b != '%' && SEPARATORS.indexOf(b) < 0));
-        int bytesLeft = MAX_READING_BYTES;
+        found.add(edit(text, path -> decode(path, b -> !isUnreserved(b) && b != '%' && !isSeparator(b))));
+        int work = 0;
         for (int i = 0; i < found.size(); i++) {
-            for (UnaryOperator<String> step : STEPS) {
-                String next = step.apply(found.get(i));
+            String reading = found.get(i);
+            byte[] bytes = reading.getBytes(ISO_8859_1);
+            List<Step> steps = stepsFor(bytes);
+            work += (PASSES_PER_READING + steps.size()) * cost(bytes);
+            if (found.size() > MAX_READINGS || work > MAX_WORK) {
+                return List.of();
+            }
+            for (Step step : steps) {
+                String next = edit(reading, step.edit);
                 if (!found.contains(next)) {
                     found.add(next);
-                    bytesLeft -= next.length();
                 }
-            }
-            if (found.size() > MAX_READINGS || bytesLeft < 0) {
-                return List.of();
             }
         }
         return List.copyOf(found);
+    }
+
+    /** The work of one pass over a path. That is its length, except that a slash or a percent sign takes four times as long as a letter. */
+    private static int cost(byte[] path) {
+        int cost = 0;
+        for (byte b : path) {
+            cost += b == '/' || b == '%' ? 4 : 1;
+        }
+        return cost;
+    }
+
+    private static List<Step> stepsFor(byte[] path) {
+        boolean[] present = new boolean[256];
+        byte previous = 0;
+        for (byte b : path) {
+            if (previous == '/' || (b != '/' && b != '.')) {
+                present[b & 0xff] = true;
+            }
+            previous = b;
+        }
+        List<Step> steps = new ArrayList<>();
+        for (Step step : STEPS) {
+            for (int i = 0; i < step.triggers.length(); i++) {
+                if (present[step.triggers.charAt(i)]) {
+                    steps.add(step);
+                    break;
+                }
+            }
+        }
+        return steps;
     }
 
     // ---- Paths as strings
@@ -264,6 +327,16 @@ public final class RequestPath {
     /** The bytes of a text in UTF-8. */
     public static String bytesOf(String text) {
         return new String(text.getBytes(UTF_8), ISO_8859_1);
+    }
+
+    /** Whether a character ends a segment or the path for some programs. */
+    public static boolean isSeparator(int c) {
+        return c == '/' || c == '\\' || c == ';' || c == '?' || c == '#';
+    }
+
+    /** Whether Windows ignores a character at the end of a name. */
+    public static boolean isPadding(int c) {
+        return c == '.' || isBlank(c);
     }
 
     /** Removes a slash at the end, so {@code /} becomes empty. */
@@ -297,26 +370,198 @@ public final class RequestPath {
 
     /** Decodes once. A percent sign without two hexadecimal digits stays as it is. */
     public static String decode(String text) {
-        return decode(text, b -> true);
+        return text.indexOf('%') < 0 ? text : edit(text, path -> decode(path, b -> true));
     }
 
-    private static String decode(String text, IntPredicate wanted) {
-        if (text.indexOf('%') < 0) {
-            return text;
-        }
-        StringBuilder bytes = new StringBuilder(text.length());
-        for (int i = 0; i < text.length(); i++) {
-            int b = text.charAt(i) == '%' && i + 2 < text.length()
-                    ? escaped(text.charAt(i + 1), text.charAt(i + 2))
-                    : -1;
+    private static String resolve(String path) {
+        return edit(edit(path, RequestPath::mergeSlashes), RequestPath::removeDotSegments);
+    }
+
+    // ---- Steps. A client can send thousands of segments, so each step is one loop that edits the bytes in place and returns their number.
+
+    private static String edit(String path, ToIntFunction<byte[]> step) {
+        byte[] bytes = path.getBytes(ISO_8859_1);
+        return new String(bytes, 0, step.applyAsInt(bytes), ISO_8859_1);
+    }
+
+    private static int decode(byte[] path, IntPredicate wanted) {
+        int length = 0;
+        for (int i = 0; i < path.length; i++) {
+            int b = path[i] == '%' && i + 2 < path.length ? escaped(path[i + 1], path[i + 2]) : -1;
             if (b >= 0 && wanted.test(b)) {
-                bytes.append((char) b);
+                path[length++] = (byte) b;
                 i += 2;
             } else {
-                bytes.append(text.charAt(i));
+                path[length++] = path[i];
             }
         }
-        return bytes.toString();
+        return length;
+    }
+
+    private static int mergeSlashes(byte[] path) {
+        int length = 0;
+        for (byte b : path) {
+            if (b != '/' || length == 0 || path[length - 1] != '/') {
+                path[length++] = b;
+            }
+        }
+        return length;
+    }
+
+    /** As in RFC 3986, 5.2.4: an empty segment counts, and the parent of the root is the root. */
+    private static int removeDotSegments(byte[] path) {
+        int length = 0;
+        boolean endsWithDots = false;
+        for (int slash = 0, end; slash < path.length; slash = end) {
+            end = indexOf(path, '/', slash + 1);
+            endsWithDots = isDotSegment(path, slash + 1, end);
+            if (!endsWithDots) {
+                length = keep(path, slash, end, length);
+            } else if (end - slash == "/..".length() && length > 0) {
+                do {
+                    length--;
+                } while (length > 0 && path[length] != '/');
+            }
+        }
+        if (endsWithDots) {
+            path[length++] = '/';
+        }
+        return length;
+    }
+
+    private static int removeParameters(byte[] path) {
+        int length = 0;
+        boolean inParameter = false;
+        for (byte b : path) {
+            inParameter = b == ';' || (inParameter && b != '/');
+            if (!inParameter) {
+                path[length++] = b;
+            }
+        }
+        return length;
+    }
+
+    private static int replaceBackslashes(byte[] path) {
+        for (int i = 0; i < path.length; i++) {
+            if (path[i] == '\\') {
+                path[i] = '/';
+            }
+        }
+        return path.length;
+    }
+
+    /** Removes the first segment if it follows more than one slash. */
+    private static int removeHost(byte[] path) {
+        int slashes = 0;
+        while (slashes < path.length && path[slashes] == '/') {
+            slashes++;
+        }
+        return slashes < 2 ? path.length : Math.max(1, keep(path, indexOf(path, '/', slashes), path.length, 0));
+    }
+
+    private static int removeQuery(byte[] path) {
+        int end = 0;
+        while (end < path.length && path[end] != '?' && path[end] != '#' && path[end] != 0) {
+            end++;
+        }
+        return end;
+    }
+
+    /** Removes blanks and control characters from both ends of each segment. */
+    private static int trimSegments(byte[] path) {
+        int length = 0;
+        for (int slash = 0, end; slash < path.length; slash = end) {
+            end = indexOf(path, '/', slash + 1);
+            int from = slash + 1;
+            int to = end;
+            while (from < to && isBlank(path[from])) {
+                from++;
+            }
+            while (from < to && isBlank(path[to - 1])) {
+                to--;
+            }
+            path[length++] = '/';
+            length = keep(path, from, to, length);
+        }
+        return length;
+    }
+
+    /** The last two bytes of an overlong sequence hold the seven bits of an ASCII character. */
+    private static int shortenUtf8(byte[] path) {
+        int length = 0;
+        for (int i = 0; i < path.length; i++) {
+            int last = path[i] < 0 ? overlongEnd(path, i) : -1;
+            if (last < 0) {
+                path[length++] = path[i];
+            } else {
+                path[length++] = (byte) ((path[last - 1] & 1) << 6 | (path[last] & 0x3f));
+                i = last;
+            }
+        }
+        return length;
+    }
+
+    /** The index of the last byte of an overlong sequence for an ASCII character that begins at {@code start}; -1 if there is none. */
+    private static int overlongEnd(byte[] path, int start) {
+        int lead = path[start] & 0xff;
+        int last = start + (lead == 0xc0 || lead == 0xc1 ? 1 : lead == 0xe0 ? 2 : lead == 0xf0 ? 3 : 0);
+        boolean isOverlong = last > start
+                && last < path.length
+                && (path[last] & 0xc0) == 0x80
+                && (last == start + 1 || (path[last - 1] & 0xfe) == 0x80)
+                && (lead != 0xf0 || (path[start + 1] & 0xff) == 0x80);
+        return isOverlong ? last : -1;
+    }
+
+    /** Removes dots and blanks from the end of each segment, and leaves out a segment that has nothing else. Dot segments stay. */
+    private static int removePadding(byte[] path) {
+        int length = 0;
+        for (int slash = 0, end; slash < path.length; slash = end) {
+            end = indexOf(path, '/', slash + 1);
+            int to = end;
+            while (isPadding(path[to - 1]) && to > slash + 1) {
+                to--;
+            }
+            if (to == end || isDotSegment(path, slash + 1, end)) {
+                length = keep(path, slash, end, length);
+            } else if (to > slash + 1) {
+                length = keep(path, slash, to, length);
+            }
+        }
+        return Math.max(1, length);
+    }
+
+    private static int removeFrontController(byte[] path) {
+        int size = FRONT_CONTROLLER.length();
+        for (int at = 0; at + size <= path.length; at++) {
+            if (path[at] == '/' && path[at + size - 1] == '/' && Ascii.equals(path, at, at + size, FRONT_CONTROLLER)) {
+                return keep(path, at + size, path.length, at + 1);
+            }
+        }
+        return path.length;
+    }
+
+    /** Moves a range of bytes to the end of the {@code length} bytes that are already kept, and returns the new length. */
+    private static int keep(byte[] path, int from, int to, int length) {
+        if (from != length) {
+            for (int i = from; i < to; i++) {
+                path[length + i - from] = path[i];
+            }
+        }
+        return length + to - from;
+    }
+
+    /** Returns the length of the path if the character does not occur. */
+    private static int indexOf(byte[] path, char wanted, int from) {
+        int at = from;
+        while (at < path.length && path[at] != wanted) {
+            at++;
+        }
+        return at;
+    }
+
+    private static boolean isDotSegment(byte[] path, int from, int to) {
+        return to > from && to - from <= 2 && path[from] == '.' && path[to - 1] == '.';
     }
 
     /** The byte that two hexadecimal digits stand for, or -1 if they are something else. */
@@ -327,123 +572,16 @@ public final class RequestPath {
     }
 
     private static boolean isUnreserved(int b) {
-        return b > 0 && b < 0x80 && (Character.isLetterOrDigit(b) || "-._~".indexOf(b) >= 0);
+        return (b >= 'a' && b <= 'z')
+                || (b >= 'A' && b <= 'Z')
+                || (b >= '0' && b <= '9')
+                || b == '-'
+                || b == '.'
+                || b == '_'
+                || b == '~';
     }
 
-    private static String mergeSlashes(String path) {
-        if (!path.contains("//")) {
-            return path;
-        }
-        StringBuilder merged = new StringBuilder(path.length());
-        for (int i = 0; i < path.length(); i++) {
-            if (i == 0 || path.charAt(i) != '/' || path.charAt(i - 1) != '/') {
-                merged.append(path.charAt(i));
-            }
-        }
-        return merged.toString();
-    }
-
-    /** As in RFC 3986, 5.2.4: an empty segment counts, and the parent of the root is the root. */
-    private static String removeDotSegments(String path) {
-        if (!path.contains("/.")) {
-            return path;
-        }
-        StringBuilder kept = new StringBuilder(path.length());
-        boolean endsWithDots = false;
-        for (int slash = 0, end; slash < path.length(); slash = end) {
-            end = segmentEnd(path, slash + 1);
-            boolean isParent = end - slash == 3 && path.startsWith("/..", slash);
-            endsWithDots = isParent || (end - slash == 2 && path.startsWith("/.", slash));
-            if (!endsWithDots) {
-                kept.append(path, slash, end);
-            } else if (isParent) {
-                kept.setLength(Math.max(0, kept.lastIndexOf("/")));
-            }
-        }
-        return endsWithDots ? kept + "/" : kept.toString();
-    }
-
-    /** Removes blanks and control characters from both ends of each segment. */
-    private static String trimSegments(String path) {
-        StringBuilder trimmed = new StringBuilder(path.length());
-        for (int slash = 0, end; slash < path.length(); slash = end) {
-            end = segmentEnd(path, slash + 1);
-            int from = slash + 1;
-            int to = end;
-            while (from < to && path.charAt(from) <= ' ') {
-                from++;
-            }
-            while (from < to && path.charAt(to - 1) <= ' ') {
-                to--;
-            }
-            trimmed.append('/').append(path, from, to);
-        }
-        return trimmed.toString();
-    }
-
-    /** Removes dots and blanks from the end of each segment, and leaves out a segment that has nothing else. Dot segments stay. */
-    private static String removePadding(String path) {
-        StringBuilder kept = new StringBuilder(path.length());
-        for (int slash = 0, end; slash < path.length(); slash = end) {
-            end = segmentEnd(path, slash + 1);
-            int to = paddingStart(path, end);
-            if (to > slash + 1) {
-                kept.append(path, slash, to);
-            } else if (end - slash <= 3 && path.regionMatches(slash, "/..", 0, end - slash)) {
-                kept.append(path, slash, end);
-            }
-        }
-        return orRoot(kept.toString());
-    }
-
-    /** The index of the dots and blanks that stand directly before {@code end}. Windows ignores them at the end of a name. */
-    public static int paddingStart(String path, int end) {
-        int start = end;
-        while (start > 0 && (path.charAt(start - 1) == '.' || path.charAt(start - 1) <= ' ')) {
-            start--;
-        }
-        return start;
-    }
-
-    private static String removeFrontController(String path) {
-        int dot = FRONT_CONTROLLER.indexOf('.');
-        for (int at = path.indexOf('.'); at >= 0; at = path.indexOf('.', at + 1)) {
-            if (path.regionMatches(true, at - dot, FRONT_CONTROLLER, 0, FRONT_CONTROLLER.length())) {
-                return path.substring(0, at - dot + 1) + path.substring(at - dot + FRONT_CONTROLLER.length());
-            }
-        }
-        return path;
-    }
-
-    /** A client can send thousands of segments, so they are found by their indexes and not made into strings. */
-    private static int segmentEnd(String path, int start) {
-        int slash = path.indexOf('/', start);
-        return slash < 0 ? path.length() : slash;
-    }
-
-    /** The last two bytes of an overlong sequence hold the seven bits of an ASCII character. */
-    private static String shortenUtf8(String path) {
-        if (before(path, OVERLONG_STARTS).length() == path.length()) {
-            return path;
-        }
-        return OVERLONG.matcher(path).replaceAll(match -> {
-            int ascii = (path.charAt(match.end() - 2) & 1) << 6 | (path.charAt(match.end() - 1) & 0x3f);
-            // The backslash makes the character literal in a replacement.
-            return "\\" + (char) ascii;
-        });
-    }
-
-    /** The part of a path before the first of some characters. */
-    private static String before(String path, String ends) {
-        int first = path.length();
-        for (int i = 0; i < ends.length(); i++) {
-            int at = path.indexOf(ends.charAt(i));
-            first = at < 0 ? first : Math.min(first, at);
-        }
-        return path.substring(0, first);
-    }
-
-    private static String orRoot(String path) {
-        return path.isEmpty() ? "/" : path;
+    private static boolean isBlank(int c) {
+        return c >= 0 && c <= ' ';
     }
 }

@@ -253,9 +253,19 @@ class ProtectedPathsTest {
         assertThat(outcome(sent, header)).isEqualTo(got);
     }
 
-    @Test
-    void aPathWithTooManyReadingsIsRefusedOnlyBehindAPathRule() throws IOException {
-        String target = "/x/%" + "25".repeat(100) + "41";
+    @ParameterizedTest
+    @ValueSource(strings = {"directory%2F", "100%25%20done/", "%E6%96%87%E4%BB%B6/", "a%2Bb%3Dc/", "v1./", "a/"})
+    void anHonestPathOfEightKilobytesPasses(String part) throws IOException {
+        String target = "/api/" + part.repeat(8192 / part.length());
+        start(unless("paths=/api"));
+
+        assertThat(outcome(target)).isEqualTo(target);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"25, 100", "2f%, 10000"})
+    void aPathThatTakesTooMuchWorkIsRefusedOnlyBehindAPathRule(String part, int times) throws IOException {
+        String target = "/x/%" + part.repeat(times) + "41";
         proxy.start(SpecBuilder.webTo(endpoint.address())
                 .upstream(application("ruled", endpoint, when("paths=/admin", NOBODY)))
                 .route("a.test", "/", "ruled"));

@@ -11,6 +11,10 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 
 /** Whatever server software an application uses, it reads a path in one of the ways that the proxy has checked. */
 final class RequestPathTest {
@@ -111,6 +115,26 @@ final class RequestPathTest {
 
     private static String withoutEmptySegments(String path) {
         return RequestPath.bare(REPEATED_SLASHES.matcher(path).replaceAll("/"));
+    }
+
+    /** Each pass over a path copies it, so the allocated bytes count the work. */
+    @ParameterizedTest
+    @ValueSource(strings = {"a", "/a", "/;", "/a;b", "%2f", "%2f.", "%20/", "/%c0%af", "/a.", "/.a", "\\"})
+    void theWorkForACraftedPathIsBounded(String filler) {
+        ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+        for (String end : List.of("/%25252525252541", "/a;b/%2f%5c.", "/x;a/%252e%252e/%5c%2f%20./%c0%af%3f")) {
+            RequestPath.of(end).anyReading(reading -> false);
+            for (int length = 125; length <= 16_000; length *= 2) {
+                RequestPath path = RequestPath.of("/" + filler.repeat(length / filler.length()) + end);
+
+                long before = threads.getCurrentThreadAllocatedBytes();
+                path.anyReading(reading -> false);
+
+                assertThat(threads.getCurrentThreadAllocatedBytes() - before)
+                        .as("%d bytes and %s", length, end)
+                        .isLessThan(400_000);
+            }
+        }
     }
 
     @Test
