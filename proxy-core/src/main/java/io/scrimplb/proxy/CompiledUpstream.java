@@ -166,9 +166,18 @@ record CompiledUpstream(
                 before == null ? new RequestQueue() : before.upstream.queue(),
                 before == null ? new RetryBudget() : before.upstream.retries(),
                 levelsBelow,
-                filters);
+                filters,
+                specs.isEmpty() && before != null ? before.upstream.substitutes() : substitutes(specs));
         return new CompiledUpstream(
                 wanted, upstream, filters, Map.copyOf(checks), cursor, since, List.copyOf(problems));
+    }
+
+    private static List<String> substitutes(List<EndpointSpec> endpoints) {
+        return List.copyOf(endpoints.stream()
+                .flatMap(endpoint -> endpoint.content().stream())
+                .flatMap(content -> content.substitutes().stream())
+                .distinct()
+                .toList());
     }
 
     /** The same for an equal spec. The next spec most likely has that very object, which is quick to compare. */

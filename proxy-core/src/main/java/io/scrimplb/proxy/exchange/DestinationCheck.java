@@ -14,6 +14,7 @@ import io.scrimplb.proxy.http.RequestPath;
 import io.scrimplb.proxy.routing.Route;
 import io.scrimplb.proxy.routing.RouteTable;
 import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.telemetry.ErrorCause;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -61,10 +62,11 @@ final class DestinationCheck {
         this.routes = routes;
         this.forwarded = path.text();
         add(protectionOf(path, request));
-        if (route.substitutes().size() > MAX_PREDICTED_SUBSTITUTES
-                || route.substitutes().stream().anyMatch(name -> mayBeProtected(name, path, request))) {
+        List<String> substitutes = route.upstream().substitutes();
+        if (substitutes.size() > MAX_PREDICTED_SUBSTITUTES
+                || substitutes.stream().anyMatch(name -> mayBeProtected(name, path, request))) {
             filters.add(new FileQuestion());
-        } else if (route.upstream().endpoints().isEmpty() && hostHasProtection(request.head())) {
+        } else if (route.upstream().hasUnknownSubstitutes() && hostHasProtection(request.head())) {
             // The request may wait for an endpoint, whose substitutes are not known yet.
             request.editRequest(NO_SUBSTITUTE);
         }
@@ -85,7 +87,7 @@ final class DestinationCheck {
         FilterChain own = route.filters();
         RequestPath rewritten = target == null ? null : target.path();
         boolean mayHaveSubstitutes =
-                !route.substitutes().isEmpty() || route.upstream().endpoints().isEmpty();
+                !route.upstream().substitutes().isEmpty() || route.upstream().hasUnknownSubstitutes();
         RequestHead head = request.head();
         boolean needed = own != null && own.protectsSomePaths() && (mayHaveSubstitutes || own.rewritesPaths());
         boolean mayReachSibling = mayHaveSubstitutes || rewritten != null
@@ -94,8 +96,7 @@ final class DestinationCheck {
         if (!needed && !mayReachSibling) {
             return null;
         }
-        return new DestinationCheck(
-                route, routes, request, rewritten == null ? head.path() : rewritten);
+        return new DestinationCheck(route, routes, request, rewritten == null ? head.path() : rewritten);
     }
 
     /** The next filter that the request has to pass; null if it may be forwarded. */
@@ -222,6 +223,10 @@ final class DestinationCheck {
         }
 
         private @Nullable LocalReply allow(LocalReply answer, ParsedRequest request) {
+            if (answer.cause() == ErrorCause.NO_ENDPOINT) {
+                // The question has already waited for as long as the request may.
+                return LocalReply.NO_ENDPOINT;
+            }
             String file = HttpHeader.first(answer.headers(), LocalContent.FILE_HEADER)
                     .filter(named -> named.startsWith("/"))
                     .orElse(null);

@@ -41,7 +41,8 @@ final class RequestRouter {
             return applicationOf(found);
         }
         boolean divided = routes.isDivided(head);
-        if (!divided && (found == null || found.filters() == null || !found.filters().readsPath())) {
+        if (!divided
+                && (found == null || found.filters() == null || !found.filters().readsPath())) {
             return applicationOf(found);
         }
         if (head.path().isTooLong()) {

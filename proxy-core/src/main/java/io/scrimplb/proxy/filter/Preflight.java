@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Restricts an OPTIONS request that is exempt from a login only because of its method. A CORS preflight carries no credentials, so it has to
  * pass, but anybody can send one, and many programs answer OPTIONS as they answer GET. A preflight needs only a status and a few headers
- * (Fetch Standard, 3.2). So the application gets neither a query nor a body, and the client gets nothing else of the response.
+ * (Fetch Standard, 3.2). So the application gets no query, body or credentials, and the client gets nothing else of the response.
+ * The path has to stay, because applications choose their CORS headers by it.
  */
 final class Preflight implements RequestFilter {
     static final Preflight FILTER = new Preflight();
@@ -29,6 +30,9 @@ final class Preflight implements RequestFilter {
                     "Range", "X-HTTP-Method-Override", "X-HTTP-Method", "X-Method-Override")
             .map(HeaderEdit::remove)
             .toList();
+
+    /** A browser sends none of these in a preflight. Without them, a session in the application cannot take the place of the login. */
+    private static final List<String> CREDENTIALS = List.of("cookie", "authorization");
 
     private Preflight() {}
 
@@ -48,6 +52,9 @@ final class Preflight implements RequestFilter {
         if (request.rewrite().markPreflight()) {
             request.explain(() -> "the application gets no query, and the client only the status and the CORS headers");
             REQUEST_EDITS.forEach(request::editRequest);
+            CREDENTIALS.stream()
+                    .filter(name -> !request.head().values(name).isEmpty())
+                    .forEach(name -> request.editRequest(HeaderEdit.remove(name)));
             request.limitBody(0);
             request.addStage(Preflight::restrict);
         }

@@ -100,7 +100,8 @@ final class RewriteFilter implements RequestFilter {
                 return reply;
             }
         }
-        request.explain(() -> "the application gets " + Objects.requireNonNull(target.path()).text() + head.text(head.pathEnd, head.targetEnd));
+        request.explain(() -> "the application gets "
+                + Objects.requireNonNull(target.path()).text() + head.text(head.pathEnd, head.targetEnd));
         return null;
     }
 

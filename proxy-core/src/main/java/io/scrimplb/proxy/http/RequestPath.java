@@ -119,7 +119,7 @@ public final class RequestPath {
         return true;
     }
 
-    /** False if the {@linkplain #isPlain plain} path or the reading in {@code bytes} has no {@link #aliases}. Allocates nothing. */
+    /** Whether a segment of the path in {@code bytes} ends with a dot or is the front controller of PHP. Allocates nothing. */
     public static boolean mayHaveAliases(byte[] bytes, int from, int to) {
         int size = FRONT_CONTROLLER.length();
         for (int end = from + 1; end <= to; end++) {
@@ -127,7 +127,7 @@ public final class RequestPath {
                 continue;
             }
             int start = end + 1 - size;
-            if (isPadding(bytes[end - 1])
+            if (bytes[end - 1] == '.'
                     || (end < to && start >= from && Ascii.equals(bytes, start, end + 1, FRONT_CONTROLLER))) {
                 return true;
             }
@@ -248,8 +248,8 @@ public final class RequestPath {
 
     /** Whether some program finds a dot segment in this path, or takes its first segment for a host. */
     public boolean mayLoseSegments() {
-        return anyReading(
-                path -> path.startsWith("//") || !edit(path, RequestPath::removeDotSegments).equals(path));
+        return anyReading(path -> path.startsWith("//")
+                || !edit(path, RequestPath::removeDotSegments).equals(path));
     }
 
     private boolean isPlain() {
@@ -377,7 +377,8 @@ public final class RequestPath {
         return edit(edit(path, RequestPath::mergeSlashes), RequestPath::removeDotSegments);
     }
 
-    // ---- Steps. A client can send thousands of segments, so each step is one loop that edits the bytes in place and returns their number.
+    // ---- Steps. A client can send thousands of segments, so each step is one loop that edits the bytes in place and
+    // returns their number.
 
     private static String edit(String path, ToIntFunction<byte[]> step) {
         byte[] bytes = path.getBytes(ISO_8859_1);

@@ -3,7 +3,6 @@ package io.scrimplb.proxy.routing;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.telemetry.RequestCounters;
 import io.scrimplb.proxy.upstream.Upstream;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,18 +12,12 @@ import org.jspecify.annotations.Nullable;
  * @param upstream chooses the endpoint
  * @param counters count the request
  * @param plain as {@link io.scrimplb.proxy.spec.RouteSpec#plain}
- * @param substitutes as {@link Upstream#substitutes}, computed once
  */
-public record Route(
-        @Nullable FilterChain filters,
-        Upstream upstream,
-        RequestCounters counters,
-        boolean plain,
-        List<String> substitutes) {
+public record Route(@Nullable FilterChain filters, Upstream upstream, RequestCounters counters, boolean plain) {
 
     /** A route that does not exempt its requests from a redirect. */
     public Route(@Nullable FilterChain filters, Upstream upstream, RequestCounters counters) {
-        this(filters, upstream, counters, false, upstream.substitutes());
+        this(filters, upstream, counters, false);
     }
 
     /** Whether one of its filters decides who may use the application. */
@@ -34,6 +27,6 @@ public record Route(
 
     /** The same route without the redirect to https. */
     public Route asPlain() {
-        return new Route(filters, upstream, counters, true, substitutes);
+        return new Route(filters, upstream, counters, true);
     }
 }

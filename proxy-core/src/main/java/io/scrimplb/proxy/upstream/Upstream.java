@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * @param retries shared with the snapshots before and after
  * @param levelsBelow number of load balancers on the longest way to an application; 0 if no endpoint is a child
  * @param filters null for none
+ * @param substitutes the {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes index files and fallbacks} of all endpoints. While
+ *     there is no endpoint, those of the last ones, which are expected to return
  */
 public record Upstream(
         String name,
@@ -51,7 +53,8 @@ public record Upstream(
         RequestQueue queue,
         RetryBudget retries,
         int levelsBelow,
-        @Nullable FilterChain filters) {
+        @Nullable FilterChain filters,
+        List<String> substitutes) {
     /** For routes whose requests no application may get. */
     public static final Upstream NOBODY = new Upstream(
             RouteSpec.NOBODY,
@@ -66,7 +69,8 @@ public record Upstream(
             new RequestQueue(),
             new RetryBudget(),
             0,
-            null);
+            null,
+            List.of());
 
     /** The same upstream for a look ahead: its balancer's choices have no influence on real requests. */
     public Upstream copy() {
@@ -83,7 +87,8 @@ public record Upstream(
                 queue,
                 retries,
                 levelsBelow,
-                filters);
+                filters,
+                substitutes);
     }
 
     /**
@@ -98,19 +103,17 @@ public record Upstream(
 
     /**
      * Whether it may serve a request or connection that has waited since an earlier snapshot. That was written for the protocol of that
-     * time, and has passed only the filters of that time.
+     * time, and has passed only the filters of that time, for the substitutes of that time.
      */
     public boolean takesOverFrom(Upstream earlier) {
-        return connection.equals(earlier.connection) && (filters == null || !filters.protectsMoreThan(earlier.filters));
+        return connection.equals(earlier.connection)
+                && (filters == null || !filters.protectsMoreThan(earlier.filters))
+                && (earlier.hasUnknownSubstitutes() || earlier.substitutes.containsAll(substitutes));
     }
 
-    /** The {@linkplain io.scrimplb.proxy.spec.LocalContent#substitutes substitutes} of all endpoints. */
-    public List<String> substitutes() {
-        return List.copyOf(endpoints.stream()
-                .flatMap(endpoint -> endpoint.content().stream())
-                .flatMap(content -> content.substitutes().stream())
-                .distinct()
-                .toList());
+    /** Whether nothing is known about the endpoint for which a request would wait. On a domain with protection, it may use no substitute. */
+    public boolean hasUnknownSubstitutes() {
+        return endpoints.isEmpty() && substitutes.isEmpty();
     }
 
     /** Whether an endpoint of this application and one of another lead to the same program. */

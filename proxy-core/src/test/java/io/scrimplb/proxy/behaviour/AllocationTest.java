@@ -6,6 +6,8 @@ import com.sun.management.ThreadMXBean;
 import io.netty.util.ResourceLeakDetector;
 import io.scrimplb.proxy.ProxyOptions.Transport;
 import io.scrimplb.proxy.partners.AcceptingSocket;
+import io.scrimplb.proxy.spec.AllowSpec;
+import io.scrimplb.proxy.spec.UpstreamSpec;
 import io.scrimplb.testing.Part;
 import java.io.IOException;
 import java.io.InputStream;
@@ -13,11 +15,13 @@ import java.lang.management.ManagementFactory;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** How much garbage a request on existing connections creates. */
 @Tag(Part.FLOODS)
@@ -54,11 +58,17 @@ class AllocationTest {
         ResourceLeakDetector.setLevel(before);
     }
 
-    @Test
-    void aKeptAliveRequestAllocatesCloseToNothing() throws Exception {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aKeptAliveRequestAllocatesCloseToNothing(boolean besideProtectedRoute) throws Exception {
         // NIO's selector allocates by itself.
         AcceptingSocket endpoint = proxy.with(AcceptingSocket.start("lean", AllocationTest::answerAll));
-        proxy.on(Transport.EPOLL).start(SpecBuilder.webTo(endpoint.address()));
+        SpecBuilder spec = SpecBuilder.webTo(endpoint.address());
+        if (besideProtectedRoute) {
+            spec.upstream(UpstreamSpec.local("admin", new AllowSpec(List.of("192.0.2.0/24"))))
+                    .route("*", "/admin", "admin");
+        }
+        proxy.on(Transport.EPOLL).start(spec);
 
         try (Socket client = new Socket(proxy.web().getAddress(), proxy.web().getPort())) {
             client.setTcpNoDelay(true);

@@ -2,10 +2,13 @@ package io.scrimplb.proxy.behaviour;
 
 import static io.scrimplb.proxy.behaviour.ConditionTest.condition;
 import static io.scrimplb.proxy.behaviour.ConditionTest.when;
+import static io.scrimplb.testing.Patience.PATIENCE;
 import static io.scrimplb.testing.Patience.PATIENCE_MILLIS;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
+import io.scrimplb.proxy.MemberReport;
 import io.scrimplb.proxy.filter.FilterChain;
 import io.scrimplb.proxy.partners.CarelessEndpoint;
 import io.scrimplb.proxy.partners.H2Client;
@@ -22,6 +25,7 @@ import io.scrimplb.proxy.spec.FilterSpec;
 import io.scrimplb.proxy.spec.HeaderEditSpec;
 import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.LocalContent;
+import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
@@ -33,8 +37,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -364,15 +370,10 @@ class ProtectedPathsTest {
         assertThat(outcome("/old/admin")).isEqualTo("403");
     }
 
-    /** A tenant chooses these names, and evaluating the filters for each of them would keep the event loop busy. */
-    @ParameterizedTest
-    @CsvSource({"4, 1", "5, 2", "1000, 2"})
-    void withManyIndexFilesTheEndpointIsAskedWhichOneAnswers(int names, int requests) throws IOException {
-        List<String> indexFiles =
-                IntStream.range(0, names).mapToObj(i -> "index" + i).toList();
-        EndpointSpec files = new EndpointSpec(
+    private static EndpointSpec files(HttpEndpoint at, List<String> substitutes) {
+        return new EndpointSpec(
                 "web",
-                endpoint.address(),
+                at.address(),
                 100,
                 false,
                 false,
@@ -381,11 +382,68 @@ class ProtectedPathsTest {
                 Optional.empty(),
                 Optional.empty(),
                 "",
-                Optional.of(new LocalContent("site", indexFiles)));
-        proxy.start(SpecBuilder.web()
-                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(files))
-                        .with(protection("when paths=/admin")))
-                .route("*", "/", "app"));
+                Optional.of(new LocalContent("site", substitutes)));
+    }
+
+    private static SpecBuilder site(FilterSpec protection, EndpointSpec... endpoints) {
+        return SpecBuilder.web()
+                .upstream(new UpstreamSpec("app", BalancePolicy.ROUND_ROBIN, List.of(endpoints)).with(protection))
+                .queue(new QueueSpec(Integer.MAX_VALUE, 10, PATIENCE))
+                .route("*", "/", "app");
+    }
+
+    /** A file server that answers every path with its fallback, as far as {@link LocalContent#FILE_HEADER} lets it. */
+    private EndpointSpec withFallback() {
+        HttpEndpoint server = proxy.with(HttpEndpoint.start(exchange -> {
+            List<String> named = exchange.head().all(LocalContent.FILE_HEADER);
+            if (named.contains(LocalContent.QUESTION)) {
+                exchange.raw("HTTP/1.1 204 No Content\r\n" + LocalContent.FILE_HEADER + ": /index.php\r\n\r\n");
+            } else {
+                exchange.send(named.contains(LocalContent.NO_SUBSTITUTE) ? 503 : 200, "index");
+            }
+        }));
+        return files(server, List.of("/index.php"));
+    }
+
+    private RawClient waitingRequest(String target) throws IOException {
+        RawClient client = proxy.client().head("GET " + target + " HTTP/1.1", "Host: a.test");
+        await().until(() -> proxy.server().activeExchanges() > 0);
+        return client;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"when paths=/admin, 200", "unless paths=/assets, 403"})
+    void aRequestThatWaitsForARestartingFileServerIsJudgedByItsFallback(String rule, int status) throws IOException {
+        EndpointSpec files = withFallback();
+        proxy.start(site(protection(rule), files));
+        proxy.swap(site(protection(rule)));
+        RawClient client = waitingRequest("/assets/none");
+
+        proxy.swap(site(protection(rule), files));
+
+        assertThat(client.response().status()).isEqualTo(status);
+    }
+
+    @Test
+    void aRequestThatWaitsDoesNotReachAFallbackThatIsAddedMeanwhile() throws IOException {
+        proxy.start(site(unless("paths=/assets"), files(endpoint, List.of())));
+        proxy.server().members().put("web", new MemberReport(false, Set.of("app"), Set.of(), null));
+        RawClient client = waitingRequest("/assets/none");
+
+        proxy.swap(site(unless("paths=/assets"), withFallback()));
+        proxy.server().members().put("web", new MemberReport(false, Set.of(), Set.of(), null));
+
+        assertThat(client.response().status()).isEqualTo(503);
+        assertThat(outcome("/assets/none")).isEqualTo("403");
+    }
+
+    /** A tenant chooses these names, and evaluating the filters for each of them would keep the event loop busy. */
+    @ParameterizedTest
+    @CsvSource({"4, 1", "5, 2", "1000, 2"})
+    void withManyIndexFilesTheEndpointIsAskedWhichOneAnswers(int names, int requests) throws IOException {
+        List<String> indexFiles =
+                IntStream.range(0, names).mapToObj(i -> "index" + i).toList();
+        proxy.start(site(protection("when paths=/admin"), files(endpoint, indexFiles)));
 
         assertThat(outcome("/docs/")).isEqualTo("/docs/");
         assertThat(received).filteredOn("/docs/"::equals).hasSize(requests);
@@ -412,6 +470,20 @@ class ProtectedPathsTest {
         assertThat(response.head().all("Set-Cookie")).isEmpty();
         assertThat(response.head().all("Location")).isEmpty();
         assertThat(received).contains("/admin.php").doesNotContain("/admin.php?delete=1");
+    }
+
+    @Test
+    void aPreflightCarriesNoCredentialsToTheApplication() throws IOException {
+        HttpEndpoint application = proxy.with(HttpEndpoint.start(exchange -> {
+            Stream.of("Origin", "Cookie", "Authorization")
+                    .forEach(name -> received.addAll(exchange.head().all(name)));
+            exchange.send(200, "");
+        }));
+        proxy.start(SpecBuilder.webTo(application.address()).filters(unless("methods=OPTIONS")));
+
+        options("/users/7/delete", PREFLIGHT, "Origin: https://b.test", "Cookie: session=1", "Authorization: Bearer 1");
+
+        assertThat(received).containsExactly("https://b.test");
     }
 
     @Test

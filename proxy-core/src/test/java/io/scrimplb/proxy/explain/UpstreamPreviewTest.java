@@ -108,7 +108,8 @@ final class UpstreamPreviewTest {
                 queue,
                 new RetryBudget(),
                 0,
-                null);
+                null,
+                List.of());
     }
 
     /** Part of the requests that each endpoint gets. */

@@ -3,6 +3,8 @@ package io.scrimplb.proxy.http;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,8 +15,6 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import com.sun.management.ThreadMXBean;
-import java.lang.management.ManagementFactory;
 
 /** Whatever server software an application uses, it reads a path in one of the ways that the proxy has checked. */
 final class RequestPathTest {

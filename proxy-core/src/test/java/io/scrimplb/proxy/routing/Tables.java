@@ -43,7 +43,8 @@ final class Tables {
                         new RequestQueue(),
                         new RetryBudget(),
                         0,
-                        null),
+                        null,
+                        List.of()),
                 new RequestCounters(upstream, "web", 1));
     }
 

@@ -76,7 +76,8 @@ final class AttemptTest {
                 queue,
                 new RetryBudget(),
                 0,
-                null);
+                null,
+                List.of());
     }
 
     private void waitsFor(Upstream upstream) {
