@@ -28,8 +28,8 @@ public record Ban(
     /** Size of the packed form: the two halves of the address; stamp, kind and length; end and keep; the time of the unban. */
     static final int WORDS = 5;
 
-    /** Size of the packed form in older files, which lack the time of the unban. */
-    static final int OLD_WORDS = 4;
+    /** Size of the packed form without the time of the unban, as in a {@link BanShard} and in older files. */
+    static final int SHORT_WORDS = 4;
 
     private static final int STAMP_SHIFT = 16;
     private static final long AUTOMATIC = 0x100;
@@ -79,31 +79,38 @@ public record Ban(
         words[at + 1] = network.low();
         words[at + 2] = stampMillis << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length();
         words[at + 3] = untilSeconds << Integer.SIZE | keepSeconds;
-        words[at + 4] = liftedMillis;
+        // The time of an unban is its stamp.
+        words[at + 4] = untilSeconds == 0 ? 0 : liftedMillis;
     }
 
     static Ban unpack(long[] words, int index) {
         int at = index * WORDS;
         long stamp = words[at + 2] >>> STAMP_SHIFT;
         return new Ban(
-                new Network(words[at], words[at + 1], length(words, index)),
+                new Network(words[at], words[at + 1], length(words, at)),
                 (words[at + 2] & AUTOMATIC) != 0,
                 stamp,
-                until(words, index),
-                keep(words, index),
-                until(words, index) == 0 ? stamp : words[at + 4]);
+                until(words, at),
+                keep(words, at),
+                until(words, at) == 0 ? stamp : lifted(words, at));
     }
 
-    static int length(long[] words, int index) {
-        return (int) words[index * WORDS + 2] & 0xff;
+    // These read one field of the packed entry that begins at the index 'at'.
+
+    static int length(long[] words, int at) {
+        return (int) words[at + 2] & 0xff;
     }
 
-    static long until(long[] words, int index) {
-        return words[index * WORDS + 3] >>> Integer.SIZE;
+    static long until(long[] words, int at) {
+        return words[at + 3] >>> Integer.SIZE;
     }
 
-    static long keep(long[] words, int index) {
-        return words[index * WORDS + 3] & FOR_EVER;
+    static long keep(long[] words, int at) {
+        return words[at + 3] & FOR_EVER;
+    }
+
+    static long lifted(long[] words, int at) {
+        return words[at + 4];
     }
 
     static long[] pack(List<Ban> bans) {
@@ -126,7 +133,7 @@ public record Ban(
         return decode(text, WORDS);
     }
 
-    /** @param size {@link #WORDS} or {@link #OLD_WORDS} */
+    /** @param size {@link #WORDS} or {@link #SHORT_WORDS} */
     static List<Ban> decode(String text, int size) {
         byte[] bytes = Base64.getDecoder().decode(text);
         if (bytes.length % (size * Long.BYTES) != 0) {

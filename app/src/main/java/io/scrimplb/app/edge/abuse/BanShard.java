@@ -12,28 +12,59 @@ import java.util.stream.IntStream;
 
 /** A part of the bans, sorted by network, packed into one array. Immutable. */
 final class BanShard {
-    /** Bans in a shard, with those that have ended. They take 400 kB, and 540 kB in a file. */
+    /** Bans in a shard, with those that have ended. They take 320 kB, or up to 440 kB after unbans, and 540 kB in a file. */
     static final int MAX_ENTRIES = 10_000;
 
     static final BanShard EMPTY = new BanShard(new long[0]);
 
+    /** {@link Ban#SHORT_WORDS} for each entry. */
     private final long[] words;
+
+    /** The indexes of the few bans that were made after an unban, in order, and the time of that unban for each of them. */
+    private final int[] afterUnban;
+
+    private final long[] liftedMillis;
     private final long digest;
 
     /** The prefix lengths of its networks. Those of IPv4 have {@link Network#BITS} added. */
     private final BitSet lengths = new BitSet();
 
-    private BanShard(long[] words) {
-        this.words = words;
-        this.digest = digest(0, size());
-        for (int i = 0; i < size(); i++) {
-            boolean ipv4 = Network.isIpv4(words[i * Ban.WORDS], words[i * Ban.WORDS + 1]);
-            lengths.set(Ban.length(words, i) + (ipv4 ? Network.BITS : 0));
+    /** @param packed as from {@link Ban#pack} */
+    private BanShard(long[] packed) {
+        int size = packed.length / Ban.WORDS;
+        this.words = new long[size * Ban.SHORT_WORDS];
+        for (int i = 0; i < size; i++) {
+            System.arraycopy(packed, i * Ban.WORDS, words, i * Ban.SHORT_WORDS, Ban.SHORT_WORDS);
+            boolean ipv4 = Network.isIpv4(packed[i * Ban.WORDS], packed[i * Ban.WORDS + 1]);
+            lengths.set(Ban.length(words, i * Ban.SHORT_WORDS) + (ipv4 ? Network.BITS : 0));
         }
+        this.afterUnban = IntStream.range(0, size)
+                .filter(i -> Ban.lifted(packed, i * Ban.WORDS) != 0)
+                .toArray();
+        this.liftedMillis = Arrays.stream(afterUnban)
+                .mapToLong(i -> Ban.lifted(packed, i * Ban.WORDS))
+                .toArray();
+        this.digest = digest(0, size);
     }
 
     int size() {
-        return words.length / Ban.WORDS;
+        return words.length / Ban.SHORT_WORDS;
+    }
+
+    long heapBytes() {
+        return (long) words.length * Long.BYTES + (long) afterUnban.length * (Integer.BYTES + Long.BYTES);
+    }
+
+    /** As {@link Ban#pack}, for the entries from one index to another, which is excluded. */
+    private long[] packed(int from, int to) {
+        long[] packed = new long[Math.max(0, to - from) * Ban.WORDS];
+        for (int i = from; i < to; i++) {
+            int at = (i - from) * Ban.WORDS;
+            System.arraycopy(words, i * Ban.SHORT_WORDS, packed, at, Ban.SHORT_WORDS);
+            int found = Arrays.binarySearch(afterUnban, i);
+            packed[at + Ban.SHORT_WORDS] = found < 0 ? 0 : liftedMillis[found];
+        }
+        return packed;
     }
 
     /** Equal for equal shards; 0 for an empty one. */
@@ -44,8 +75,8 @@ final class BanShard {
     /** The same for so many entries from an index on, or for those that there are. */
     long digest(int first, int count) {
         long sum = 0;
-        for (int i = first * Ban.WORDS; i < Math.min(words.length, (first + count) * Ban.WORDS); i++) {
-            sum = SplitMix.mix(sum + words[i]);
+        for (long word : packed(first, Math.min(size(), first + count))) {
+            sum = SplitMix.mix(sum + word);
         }
         return sum;
     }
@@ -55,11 +86,11 @@ final class BanShard {
     }
 
     Ban get(int index) {
-        return Ban.unpack(words, index);
+        return Ban.unpack(packed(index, index + 1), 0);
     }
 
     boolean holds(int index, long nowSeconds) {
-        return Ban.until(words, index) > nowSeconds;
+        return Ban.until(words, index * Ban.SHORT_WORDS) > nowSeconds;
     }
 
     /** As {@link Arrays#binarySearch}. Allocates nothing. */
@@ -68,8 +99,8 @@ final class BanShard {
         int to = size() - 1;
         while (from <= to) {
             int middle = (from + to) >>> 1;
-            int at = middle * Ban.WORDS;
-            int order = Network.compare(words[at], words[at + 1], Ban.length(words, middle), high, low, length);
+            int at = middle * Ban.SHORT_WORDS;
+            int order = Network.compare(words[at], words[at + 1], Ban.length(words, at), high, low, length);
             if (order == 0) {
                 return middle;
             } else if (order < 0) {
@@ -98,34 +129,35 @@ final class BanShard {
     BanShard merge(List<Ban> changes, long nowSeconds, long forgetSeconds) {
         Map<Network, Ban> sorted = new TreeMap<>();
         changes.forEach(ban -> sorted.merge(ban.network(), ban, Ban::merge));
-        long[] merged = new long[words.length + sorted.size() * Ban.WORDS];
+        long[] before = packed(0, size());
+        long[] merged = new long[before.length + sorted.size() * Ban.WORDS];
         int size = 0;
         int next = 0;
         for (Ban ban : sorted.values()) {
             int found = search(ban.network());
             int place = found < 0 ? -found - 1 : found;
-            size = copy(next, place, merged, size, forgetSeconds);
+            size = copy(before, next, place, merged, size, forgetSeconds);
             next = found < 0 ? place : place + 1;
             Ban decided = found < 0 ? ban : ban.merge(get(found));
             if (decided.keepSeconds() > forgetSeconds) {
                 decided.pack(merged, size++);
             }
         }
-        size = copy(next, size(), merged, size, forgetSeconds);
+        size = copy(before, next, size(), merged, size, forgetSeconds);
         if (size > MAX_ENTRIES) {
             merged = trim(merged, size, nowSeconds);
         } else if (size * Ban.WORDS < merged.length) {
             merged = Arrays.copyOf(merged, size * Ban.WORDS);
         }
-        return Arrays.equals(merged, words) ? this : new BanShard(merged);
+        return Arrays.equals(merged, before) ? this : new BanShard(merged);
     }
 
     /** Appends entries, and returns the new size of the target. */
-    private int copy(int from, int to, long[] target, int targetSize, long forgetSeconds) {
+    private static int copy(long[] source, int from, int to, long[] target, int targetSize, long forgetSeconds) {
         int size = targetSize;
         for (int i = from; i < to; i++) {
-            if (Ban.keep(words, i) > forgetSeconds) {
-                System.arraycopy(words, i * Ban.WORDS, target, size++ * Ban.WORDS, Ban.WORDS);
+            if (Ban.keep(source, i * Ban.WORDS) > forgetSeconds) {
+                System.arraycopy(source, i * Ban.WORDS, target, size++ * Ban.WORDS, Ban.WORDS);
             }
         }
         return size;
@@ -143,6 +175,6 @@ final class BanShard {
 
     /** See {@link Ban#encode}. */
     String encode() {
-        return Ban.encode(words);
+        return Ban.encode(packed(0, size()));
     }
 }

@@ -40,7 +40,7 @@ final class BanStore {
     /** The first line of a file. */
     private static final String FORMAT = "bans 2\n";
 
-    /** The first line of a file whose entries have {@link Ban#OLD_WORDS}. */
+    /** The first line of a file whose entries have {@link Ban#SHORT_WORDS}. */
     private static final String OLD_FORMAT = "bans 1\n";
 
     private final Worker worker;
@@ -92,7 +92,7 @@ final class BanStore {
 
     private static List<Ban> parse(String text) throws IOException {
         if (text.startsWith(OLD_FORMAT)) {
-            return Ban.decode(text.substring(OLD_FORMAT.length()), Ban.OLD_WORDS);
+            return Ban.decode(text.substring(OLD_FORMAT.length()), Ban.SHORT_WORDS);
         }
         if (!text.startsWith(FORMAT)) {
             throw new IOException("it has another format");

@@ -61,6 +61,10 @@ final class BanTable {
         return Arrays.stream(shards).mapToInt(BanShard::size).sum();
     }
 
+    long heapBytes() {
+        return Arrays.stream(shards).mapToLong(BanShard::heapBytes).sum();
+    }
+
     /** Whether an address is banned. Two binary searches for each prefix length in use. Only the JDK's copy of an IPv6 address is allocated. */
     boolean bans(InetAddress address, long nowSeconds) {
         if (address instanceof Inet4Address ipv4) {

@@ -107,7 +107,7 @@ public final class Bans implements Feature {
     }
 
     private void enforce() {
-        long bytes = (long) store.table().size() * Ban.WORDS * Long.BYTES;
+        long bytes = store.table().heapBytes();
         proxy.ban(bytes == 0 ? null : this::isBanned, bytes);
     }
 

@@ -309,7 +309,7 @@ class BansTest {
 
         assertThat(b.bans.count(false)).isEqualTo(Bans.MAX_BANS);
         assertThat(Duration.ofNanos(time.nanoTime() - joined)).isLessThan(PROMISED);
-        assertThat(b.heapBytes).isEqualTo(Bans.MAX_BANS * 40L);
+        assertThat(b.heapBytes).isLessThan(4_000_000);
 
         network.partition(b.id);
         a.unban("2001::2");
