@@ -122,6 +122,9 @@ final class ContainerTable {
         /** When the owner last had a container. */
         private Instant ownerSeen = Instant.EPOCH;
 
+        /** When the newest container of the owner was created. */
+        private Instant ownerCreated = Instant.EPOCH;
+
         /** When a container of the owner was last ready; before that, when the application was first seen. */
         private Instant ownerReady;
 
@@ -138,12 +141,18 @@ final class ContainerTable {
             this.ownerReady = now;
         }
 
-        /** Whether a container of another service may take the place of the owner: it is new, or it leaves no protected route open. */
+        /**
+         * Whether a container of another service may take the place of the owner: it is new, or it protects all routes with the same filters
+         * or with later ones.
+         */
         boolean mayBeReplacedBy(Candidate other) {
+            Instant created = other.entry().container.created();
+            Labelled application = other.application();
+            boolean protects = application.settings().hasFiltersOf(latest.settings())
+                    || (isProtected(application) && created.isAfter(ownerCreated));
             return !isProtected(latest)
-                    || other.entry().container.created().isAfter(ownerReady)
-                    || (isProtected(other.application())
-                            && covers(other.application().config(), latest.config()));
+                    || created.isAfter(ownerReady)
+                    || (protects && covers(application.config(), latest.config()));
         }
 
         private static boolean isProtected(Labelled application) {
@@ -358,6 +367,7 @@ final class ContainerTable {
         }
         newestOf(known.owner, known).ifPresent(newest -> {
             known.latest = newest.application();
+            known.ownerCreated = newest.entry().container.created();
             known.ownerReady = newest.way().isPresent() ? now : known.ownerReady;
         });
         String serving = servingService(known);

@@ -245,6 +245,26 @@ final class ContainerTableTest {
     }
 
     @Test
+    void aContainerWithNewProtectionReplacesTheOldOneWhichThenDoesNotStandIn() {
+        Container old = Container.of(
+                container("blue", "172.17.0.2", 80, DOMAIN, "scrimp.name=site", ALLOW)
+                        .put("Created", now.toString()),
+                Set.of());
+        table.put(old, Image.NONE, now);
+        reach();
+        run("green", DOMAIN, "scrimp.name=site", "scrimp.filters.0.allow=192.0.2.1");
+        table.remove("blue");
+        after(ContainerTable.REPLACEMENT);
+        assertThat(after(ContainerTable.REPLACEMENT)).containsExactly("site/green");
+
+        table.put(old, Image.NONE, now);
+        reach();
+        table.interrupted("green");
+
+        assertThat(after(Duration.ofDays(1))).containsExactly("site?");
+    }
+
+    @Test
     void aStandInDoesNotOpenThePathOfAStoppedContainer() {
         run("admin", DOMAIN, ADMIN, ALLOW);
         run("other", "scrimp.domains=b.test", "scrimp.name=admin");
