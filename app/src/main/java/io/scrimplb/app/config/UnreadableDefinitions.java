@@ -27,7 +27,8 @@ import java.util.stream.Stream;
 /**
  * Finds the names, domains and paths in definitions that are not valid, so that their routes can be closed. It needs no correct syntax:
  * it ignores quotes, tolerates missing brackets and colons, and accepts misspelt keys. It skips what it cannot recognise, so a text
- * without a recognisable domain or path closes nothing.
+ * without a recognisable domain or path closes nothing. If it finds a path, and the domain may be in what it has skipped, the result has
+ * the {@link Application#UNKNOWN_DOMAIN}.
  */
 public final class UnreadableDefinitions {
     private static final Pattern TOKEN =
@@ -86,6 +87,7 @@ public final class UnreadableDefinitions {
     // Of the application that is being read.
     private final Set<String> domains = new LinkedHashSet<>();
     private final Set<String> paths = new LinkedHashSet<>();
+    private boolean mayHaveDomain;
     private Optional<String> name = Optional.empty();
     private Optional<Integer> listenPort = Optional.empty();
     private Optional<ApplicationProtocol> protocol = Optional.empty();
@@ -164,6 +166,7 @@ public final class UnreadableDefinitions {
         if (levels.stream().noneMatch(Level::isKey)) {
             String closest = Suggestion.closest(key, KEYS).orElse("");
             meaning = SYNONYMS.getOrDefault(closest, closest);
+            mayHaveDomain |= meaning.isEmpty();
         } else if (Set.of(DOMAINS, PATHS, LISTEN_PORT).contains(key)
                 && levels.stream().noneMatch(level -> CONDITIONS.contains(level.token()))) {
             // It only seems to be nested, because a bracket is missing or the indentation is wrong.
@@ -172,6 +175,7 @@ public final class UnreadableDefinitions {
         if (key.equals(NAME) && meaning.equals(NAME) && name.isPresent()) {
             endApplication();
         }
+        mayHaveDomain |= meaning.equals(DOMAINS);
         push(new Level(key, column, meaning));
     }
 
@@ -203,7 +207,10 @@ public final class UnreadableDefinitions {
                 }
             }
             case "-" -> {}
-            default -> takeValue(inner.meaning(), token);
+            default -> {
+                mayHaveDomain |= levels.stream().noneMatch(Level::isKey);
+                takeValue(inner.meaning(), token);
+            }
         }
     }
 
@@ -261,18 +268,25 @@ public final class UnreadableDefinitions {
         }
         domains.clear();
         paths.clear();
+        mayHaveDomain = false;
         name = Optional.empty();
         listenPort = Optional.empty();
         protocol = Optional.empty();
     }
 
     private ApplicationConfig application() {
+        // A word without a dot may be only a piece of the domain.
+        boolean unknown = mayHaveDomain
+                && domains.stream().noneMatch(domain -> domain.contains(".") || domain.equals("localhost"))
+                && paths.stream().anyMatch(path -> !path.equals("/"));
         return new ApplicationConfig(
                         name.orElse(defaultName),
                         listenPort,
                         Application.NO_PORT,
                         protocol.orElse(ApplicationProtocol.HTTP),
-                        domains.stream().limit(WireLimits.DOMAINS).toList(),
+                        unknown
+                                ? List.of(Application.UNKNOWN_DOMAIN)
+                                : domains.stream().limit(WireLimits.DOMAINS).toList(),
                         paths.isEmpty()
                                 ? List.of("/")
                                 : paths.stream().limit(WireLimits.PATHS).toList(),

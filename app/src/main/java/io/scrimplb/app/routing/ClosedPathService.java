@@ -18,6 +18,7 @@ import io.scrimplb.app.process.state.SavedStates;
 import io.scrimplb.app.routing.control.RegistryAccess;
 import io.scrimplb.app.routing.registry.ClosedPath;
 import io.scrimplb.app.routing.registry.Registry;
+import io.scrimplb.app.routing.registry.RegistryPolicy;
 import io.scrimplb.app.routing.registry.Rivals;
 import io.scrimplb.membership.ApplicationProtocol;
 import io.scrimplb.membership.Member;
@@ -87,7 +88,7 @@ public final class ClosedPathService implements Feature {
     /** Only for the cluster's thread. */
     private boolean viewed;
 
-    /** @param registry used directly only by {@link #open}, before the control loop starts, and on the control thread */
+    /** @param registry used directly only before the control loop starts, and on the control thread */
     public ClosedPathService(
             RegistryAccess control, Registry registry, Peers peers, Roster roster, SavedStates files, Worker worker) {
         this.control = control;
@@ -119,6 +120,17 @@ public final class ClosedPathService implements Feature {
         context.addCatchUpCheck(() -> awaited.isEmpty()
                 ? List.of()
                 : List.of("the other load balancers have not said yet which paths are closed"));
+    }
+
+    /**
+     * Finds the protected paths in a state directory that has no closed paths yet, because an older version wrote it. Call it after {@link
+     * #open}, before the control loop starts.
+     */
+    public void takeOver(RegistryPolicy policy, SavedBackends backends) {
+        if (registry.closedPaths().isEmpty()) {
+            registry.policy(policy);
+            registry.closePathsOf(backends.readAll());
+        }
     }
 
     private void publishSoon() {

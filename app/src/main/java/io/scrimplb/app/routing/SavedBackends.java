@@ -76,6 +76,19 @@ public final class SavedBackends {
         return file.read(this::parse).orElse(List.of());
     }
 
+    /** All backends that an earlier run wrote, however old, and the applications of its own machine if an older version wrote them. */
+    public List<SavedBackend> readAll() {
+        return file.read(text -> {
+                    List<SavedBackend> all = new ArrayList<>();
+                    JsonNode json = mapper.readTree(text);
+                    for (JsonNode backend : json.path("backends")) {
+                        backend(backend, written(json)).ifPresent(all::add);
+                    }
+                    return cluster.isSameCluster(json.path("cluster").asText()) ? all : List.<SavedBackend>of();
+                })
+                .orElse(List.of());
+    }
+
     /** The same form for messages. The clock of the sender may be wrong, so only the ages of its dates count. */
     public Codec<List<SavedBackend>> codec() {
         return new Codec<>(known -> text(known, clock.instant()), text -> {

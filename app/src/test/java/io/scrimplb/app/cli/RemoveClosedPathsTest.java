@@ -13,6 +13,7 @@ import io.scrimplb.app.runtime.backend.Backend;
 import io.scrimplb.app.runtime.balancer.ListenDefaults;
 import io.scrimplb.app.runtime.balancer.LoadBalancer;
 import io.scrimplb.membership.Role;
+import io.scrimplb.testing.CapturedLog;
 import io.scrimplb.testing.RefusingAddress;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -33,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A protected path never falls to the site that answers for every host. Load balancers and backends run in this JVM. */
 class RemoveClosedPathsTest {
@@ -166,6 +169,20 @@ class RemoveClosedPathsTest {
     }
 
     @Test
+    void aRestartReportsNoOwnApplicationAsClosed() throws Exception {
+        Balancer lb = new Balancer("lb", "one");
+        define(lb.apps, PROTECTED);
+        lb.awaitAdmin(FORBIDDEN);
+
+        try (CapturedLog log = new CapturedLog()) {
+            lb.startAgain();
+
+            assertThat(lb.admin()).isEqualTo(FORBIDDEN);
+            assertThat(log.lines("application admin")).isNotEmpty().noneMatch(line -> line.contains("scrimp remove"));
+        }
+    }
+
+    @Test
     void anOpenApplicationThatWasWaitingStillWaitsAfterARestart() throws Exception {
         Balancer lb = new Balancer("lb", "one");
         Path file = define(lb.apps, PROTECTED);
@@ -194,6 +211,38 @@ class RemoveClosedPathsTest {
 
         define(apps, "name: admin, domains: c.test");
         await().until(() -> lb.get("b.test", "/") == OPEN);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"domains: '${DOMAIN}'", "domains: 'a,test'", "website: a.test"})
+    void aFileWhoseDomainCannotBeReadClosesItsPathOnTheSitesOfItsOwner(String domain) throws Exception {
+        Path apps = Files.createDirectory(directory.resolve("lb.d"));
+        Files.writeString(apps.resolve("shop.scrimp.yaml"), "{name: shop, domains: a.test, port: " + site + "}");
+        define(apps, "name: admin, paths: /admin, filters: [{alow: 192.0.2.0/24}], " + domain);
+        Balancer lb = new Balancer("lb", "one");
+
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+        assertThat(lb.get("a.test", "/")).isEqualTo(OPEN);
+
+        define(apps, PROTECTED.replace("a.test", "b.test"));
+        lb.awaitAdmin(OPEN);
+    }
+
+    @Test
+    void aProtectedFileThatOnlyAnEarlierVersionHasServedLeavesItsPathClosed() throws Exception {
+        Files.writeString(
+                Files.createDirectories(directory.resolve("lb/cluster")).resolve("backends.json"), """
+                {"cluster":"one-0000","written":"2020-01-01T00:00:00Z","backends":[{"own":true,"name":"vm","address":"127.0.0.1",
+                 "port":37985,"told":{"v":1,"type":"knowledge","member":"889bf0fc-d27b-97ab-2c85-79169503b812","revision":2,
+                 "complete":true,"address":"127.0.0.1","applications":[{"name":"admin","domains":["a.test"],"paths":["/admin"],
+                 "application-port":3000,"protocol":"http","weight":100,
+                 "settings":["{\\"filters\\":[{\\"allow\\":\\"192.0.2.0/24\\"}]}"]}]}}]}""");
+
+        Balancer lb = new Balancer("lb", "one");
+        assertThat(lb.admin()).isEqualTo(CLOSED);
+
+        lb.startAgain();
+        assertThat(lb.admin()).isEqualTo(CLOSED);
     }
 
     @Test

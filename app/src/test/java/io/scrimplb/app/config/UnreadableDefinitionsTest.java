@@ -80,6 +80,18 @@ class UnreadableDefinitionsTest {
         assertThat(read(text, false)).isEmpty();
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"domains: ${DOMAIN}", "domains: a..test", "domains: a test", "domains:", "site a.test"})
+    void saysIfTheDomainOfAPathIsUnknown(String line) {
+        assertThat(read("name: admin\n" + line + "\npaths: /admin", true))
+                .isEqualTo("admin [unknown.invalid] [/admin]");
+    }
+
+    @Test
+    void aDefinitionWithoutAnySignOfADomainIsForAnyHost() {
+        assertThat(read("name: admin\npaths: /admin\nport: 80x", true)).isEqualTo("admin [] [/admin]");
+    }
+
     @Test
     void findsTheRoutesInMisspeltLabels() {
         Map<String, String> labels = Map.of(

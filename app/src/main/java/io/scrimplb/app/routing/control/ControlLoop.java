@@ -77,6 +77,9 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
     private final Thread thread;
     private final AtomicBoolean started = new AtomicBoolean();
 
+    /** Applies the last announcement that this load balancer has made before the start. */
+    private volatile Predicate<Registry> ownAtStart = known -> false;
+
     private volatile ProxySpec inForce = ProxySpec.empty();
 
     /** Whether the output needs the spec even if it has not changed. */
@@ -134,6 +137,8 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
         registry.restoreLeased(leased);
+        // Without its own applications, the first spec would have their protected paths closed.
+        var unused = ownAtStart.test(registry);
         // Before the first spec, so that no client sees a self-signed certificate while there is a better one.
         registry.material(material);
         List<SpecProblem> problems = swap();
@@ -154,15 +159,16 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
 
     /** Takes an announcement of this load balancer itself; see {@link Registry#self}. */
     public void announcedOwn(Member self, Announcement announcement, Set<Integer> ports) {
-
         if (started.get()) {
             // It keeps its place among the announcements, so that an application can pass to a backend without a gap.
             mailbox.post(new Mailbox.RegistryEvent(known -> known.self(self, ports)));
             mailbox.announced(self, announcement, Registry.OWN);
         } else {
-            // Unlike an announcement, this is in force before any later change, so before clients are let in.
-            mailbox.post(new Mailbox.RegistryEvent(
-                    known -> known.self(self, ports) | known.announced(self, announcement, Registry.OWN)));
+            Predicate<Registry> own =
+                    known -> known.self(self, ports) | known.announced(self, announcement, Registry.OWN);
+            ownAtStart = own;
+            // The start may have begun on another thread. Clients are let in only after this event.
+            mailbox.post(new Mailbox.RegistryEvent(own));
         }
     }
 

@@ -436,7 +436,7 @@ final class ApplicationTable {
         }
         RegisteredApplication application = new RegisteredApplication(name, claims, reachability, tracker);
         applications.put(name, application);
-        application.keepOut(closed.waiting(name), now);
+        application.keepOut(closed.rivals(name), now);
         if (ApplicationNames.isQualified(name)) {
             qualified.add(name);
         }

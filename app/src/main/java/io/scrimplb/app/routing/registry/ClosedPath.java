@@ -25,6 +25,9 @@ public record ClosedPath(
     /** Number of characters in names, domains, paths and rights that count as one additional route towards the limits. */
     private static final int CHARS_PER_ROUTE = 100;
 
+    /** Number of domains that an unknown one counts towards the limits, because it stands for all sites of the owner. */
+    private static final int DOMAINS_IF_UNKNOWN = 50;
+
     /** Of two entries with the same stamp, the one that closes more counts. */
     static final Comparator<ClosedPath> OLDEST_FIRST = Comparator.comparingLong(ClosedPath::stampMillis)
             .thenComparingInt(entry -> entry.places().size())
@@ -56,8 +59,10 @@ public record ClosedPath(
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
-            // No other application gets the requests of one that had the root of any host.
-            boolean anyHost = domains.isEmpty();
+            // No other application gets the requests of one that had the root of any host. To close the root of an
+            // unknown
+            // domain would close all sites.
+            boolean anyHost = domains.isEmpty() || domains.contains(Application.UNKNOWN_DOMAIN);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
                     .sorted()
@@ -78,10 +83,19 @@ public record ClosedPath(
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
 
+        /** Whether its domain could not be read. Its paths are then closed on all sites of its owner. */
+        boolean hasUnknownDomain() {
+            return domains.contains(Application.UNKNOWN_DOMAIN);
+        }
+
+        Place withDomains(List<String> others) {
+            return new Place(protocol, listenPort, others, paths, permitted);
+        }
+
         boolean covers(Place other) {
             return Objects.equals(listenPort, other.listenPort)
-                    && domains.isEmpty() == other.domains.isEmpty()
-                    && domains.containsAll(other.domains)
+                    && (other.hasUnknownDomain()
+                            || (domains.isEmpty() == other.domains.isEmpty() && domains.containsAll(other.domains)))
                     && paths.containsAll(other.paths);
         }
     }
@@ -94,7 +108,8 @@ public record ClosedPath(
                 + rights.tenant().length()
                 + rights.ports().toString().length();
         for (Place place : places) {
-            routes += Math.max(1, place.domains.size()) * place.paths.size();
+            int domains = place.hasUnknownDomain() ? DOMAINS_IF_UNKNOWN : Math.max(1, place.domains.size());
+            routes += domains * place.paths.size();
             chars += Stream.concat(place.domains.stream(), place.paths.stream())
                     .mapToInt(String::length)
                     .sum();

@@ -4,6 +4,7 @@ import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +22,7 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Keeps the routes of protected applications, and of definitions that cannot be read, from falling to another application.
@@ -41,6 +43,9 @@ final class ClosedPaths {
 
     /** The same for entries that were reopened, of which the oldest are dropped. All entries together fit into a file of 3 MB. */
     static final int MAX_REOPENED = 2_000;
+
+    /** How long an application has to be without a backend before it is reported as closed. A restart takes less. */
+    private static final Duration REPORT_AFTER = Duration.ofSeconds(15);
 
     /** Applications of one owner that are reported as closed. */
     private static final int MAX_REPORTED = 20;
@@ -83,11 +88,15 @@ final class ClosedPaths {
     /** What the entries have in the claim table, by name. */
     private final Map<String, List<RouteClaim.Request>> requests = new HashMap<>();
 
+    /** The names of the entries that have a place with an unknown domain. Their claims follow the sites of their owner. */
+    private final Set<String> withUnknownDomain = new TreeSet<>();
+
     /** The protected and unreadable definitions of the sources that are present, by source. */
     private final Map<String, Set<Offered>> offered = new HashMap<>();
 
     private final Map<Claims, Integer> routesByOwner = new HashMap<>();
     private int reopenedRoutes;
+    private Optional<Instant> nextReport = Optional.empty();
     private Runnable changed = () -> {};
 
     ClosedPaths(ClaimTable claims) {
@@ -100,6 +109,7 @@ final class ClosedPaths {
         entries.putAll(original.entries);
         requests.putAll(original.requests);
         offered.putAll(original.offered);
+        withUnknownDomain.addAll(original.withUnknownDomain);
         routesByOwner.putAll(original.routesByOwner);
         reopenedRoutes = original.reopenedRoutes;
     }
@@ -147,7 +157,8 @@ final class ClosedPaths {
     /** An accepted definition replaces its owner's places with the same name, and those with other names whose routes it has. */
     private void findReplaced(Definition definition, Set<Offered> replaced) {
         Place place = definition.place();
-        Set<String> names = new HashSet<>(Set.of(definition.name()));
+        Set<String> names = new HashSet<>(withUnknownDomain);
+        names.add(definition.name());
         for (String host : place.domains().isEmpty() ? List.of(Claims.ANY_DOMAIN) : place.domains()) {
             claims.at(host).stream()
                     .filter(claim -> claim.claimant().rank().closed())
@@ -167,27 +178,32 @@ final class ClosedPaths {
 
     /** Records the {@link Rivals} of all entries, and keeps those with the name of an entry out of their applications. */
     void followRivals(Map<String, RegisteredApplication> applications, Instant now) {
+        withUnknownDomain.forEach(this::claim);
         Map<Key, Rivals> found = new HashMap<>();
-        for (ClosedPath entry : all()) {
-            RegisteredApplication application = applications.get(entry.name());
-            found.put(new Key(entry), application == null ? entry.rivals() : withOffers(entry.rivals(), application));
-        }
+        all().forEach(entry -> found.put(new Key(entry), entry.rivals()));
         Set<Key> present = allOffered().stream().map(Offered::key).collect(Collectors.toSet());
         requests.values().stream()
                 .flatMap(List::stream)
                 .flatMap(request -> request.routes().hosts().stream())
                 .distinct()
                 .forEach(host -> byRoute(claims.at(host)).forEach(inOrder -> addClaimants(inOrder, present, found)));
-        found.forEach((key, rivals) -> setRivals(key, rivals, now));
-        applications.values().forEach(application -> application.keepOut(waiting(application.name()), now));
+        found.forEach((key, rivals) -> {
+            RegisteredApplication application = applications.get(key.name());
+            setRivals(key, application == null ? rivals : withOffers(rivals, key, application), now);
+        });
+        applications.values().forEach(application -> application.keepOut(rivals(application.name()), now));
     }
 
-    /** Adds the offers that are left out, and would drop the protection or a route. A later version is a new definition. */
-    private Rivals withOffers(Rivals known, RegisteredApplication application) {
-        Rivals rivals = known;
-        if (!known.waiting().isEmpty()) {
-            for (Offer offer : application.offers()) {
-                rivals = rivals.withoutPredecessorsOf(offer);
+    /**
+     * Adds the offers that are left out because of their filters. A later version is a new definition, and an earlier one with protection
+     * on the same routes has to remain available for a roll-back.
+     */
+    private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
+        Rivals rivals = application.withoutSettled(known);
+        for (Offer offer : application.offers()) {
+            if (!offer.rights().equals(key.rights()) && rivals.waiting().contains(key.name())) {
+                // Otherwise its filters would be in force, and the owner would be left out when it returns.
+                rivals = rivals.withForeign(offer);
             }
         }
         Offer decisive =
@@ -196,11 +212,12 @@ final class ClosedPaths {
             return rivals;
         }
         for (Offer offer : application.offersInUse()) {
-            if (!FilterHolders.admits(decisive, offer)
-                    && !(isProtected(application.name(), offer)
-                            && offer.routes().equals(decisive.routes()))
-                    && offer.terms().version().compareTo(decisive.terms().version()) <= 0) {
-                rivals = rivals.withWaiting(offer.fingerprint());
+            int age = decisive.terms().version().compareTo(offer.terms().version());
+            boolean mayRollBack = age > 0
+                    && isProtected(application.name(), offer)
+                    && offer.routes().equals(decisive.routes());
+            if (!FilterHolders.admits(decisive, offer) && age >= 0 && !mayRollBack) {
+                rivals = rivals.withWaiting(offer, decisive);
             }
         }
         return rivals;
@@ -224,7 +241,7 @@ final class ClosedPaths {
     }
 
     /**
-     * Adds the applications without protection that claim the same route as an entry.
+     * Adds the applications that claim the same route as an entry, except the protected ones of its owner.
      *
      * @param present the entries whose definitions are offered
      */
@@ -235,18 +252,38 @@ final class ClosedPaths {
             boolean behind = false;
             for (Claimant other : inOrder) {
                 behind |= new Key(other).equals(key);
+                boolean foreign = !other.rights().equals(key.rights());
+                boolean isProtected = !places(new Key(other)).isEmpty();
                 if (other.rank().limited() != closed.rank().limited()
-                        || !places(new Key(other)).isEmpty()) {
+                        || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                boolean foreign = !other.rights().equals(key.rights());
-                if (behind || (foreign && !present.contains(key))) {
+                // The closed claims of two protected applications keep their order when either one goes.
+                boolean waits = isProtected
+                        ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
+                        : behind || (foreign && !present.contains(key));
+                if (waits) {
                     found.computeIfPresent(key, (same, rivals) -> rivals.withWaiting(other.application()));
                 } else if (foreign) {
                     found.computeIfPresent(key, (same, rivals) -> rivals.withEarlier(other.application()));
                 }
             }
         }
+    }
+
+    /** Whether two tenants have one application with the same protection: they serve it together now, or the operator has set the filters. */
+    private boolean shareProtection(Claimant one, Claimant other, List<Claimant> all) {
+        List<Key> serving = all.stream()
+                .filter(any -> !any.rank().remembered())
+                .map(Key::new)
+                .toList();
+        return one.application().equals(other.application())
+                && (serving.containsAll(List.of(new Key(one), new Key(other)))
+                        || validator().isProtected(one.application(), null));
+    }
+
+    private OfferValidator validator() {
+        return new OfferValidator(claims.policy(), TokenDomains.NONE);
     }
 
     /** @return the new entry; empty if nothing has changed */
@@ -258,11 +295,12 @@ final class ClosedPaths {
         return next.isPresent() && put(next.get()) ? next : Optional.empty();
     }
 
-    /** What waits for the entries with this name, as in {@link Rivals#waiting}. */
-    List<String> waiting(String name) {
+    /** The rivals of all entries with this name. */
+    Rivals rivals(String name) {
         return entries.getOrDefault(name, List.of()).stream()
-                .flatMap(entry -> entry.rivals().waiting().stream())
-                .toList();
+                .map(ClosedPath::rivals)
+                .reduce(Rivals::and)
+                .orElse(Rivals.NONE);
     }
 
     /** For each waiting application, the entries whose routes it does not get. */
@@ -270,9 +308,13 @@ final class ClosedPaths {
         Map<String, Set<Key>> obstacles = new HashMap<>();
         for (ClosedPath entry : all()) {
             for (String rival : entry.rivals().waiting()) {
-                boolean hasGotProtection = entries.getOrDefault(rival, List.of()).stream()
-                        .anyMatch(own -> !own.equals(entry) && !own.places().isEmpty());
-                if (!hasGotProtection) {
+                // A protected application of the same owner is a new definition. Two tenants wait for each
+                // other only if load balancers disagree about who was first; then neither is kept out.
+                boolean passes = entries.getOrDefault(rival, List.of()).stream()
+                        .filter(own -> !own.equals(entry) && !own.places().isEmpty())
+                        .anyMatch(own -> own.rights().equals(entry.rights())
+                                || own.rivals().waiting().contains(entry.name()));
+                if (!passes) {
                     obstacles.computeIfAbsent(rival, first -> new HashSet<>()).add(new Key(entry));
                 }
             }
@@ -473,6 +515,10 @@ final class ClosedPaths {
             ofName.remove(entry);
         }
         entries.compute(entry.name(), (name, old) -> ofName.isEmpty() ? null : List.copyOf(ofName));
+        withUnknownDomain.remove(entry.name());
+        if (ofName.stream().flatMap(known -> known.places().stream()).anyMatch(Place::hasUnknownDomain)) {
+            withUnknownDomain.add(entry.name());
+        }
         int routes = sign * entry.routes();
         if (entry.places().isEmpty()) {
             reopenedRoutes += routes;
@@ -482,13 +528,14 @@ final class ClosedPaths {
     }
 
     private void claim(String name) {
-        OfferValidator validator = new OfferValidator(claims.policy(), TokenDomains.NONE);
+        OfferValidator validator = validator();
         List<RouteClaim.Request> next = new ArrayList<>();
         for (ClosedPath entry : entries.getOrDefault(name, List.of())) {
             Claimant.Rank rank =
                     entry.rights().unlimited() ? Claimant.Rank.TRUSTED_CLOSED : Claimant.Rank.LIMITED_CLOSED;
             for (Place place : entry.places()) {
-                next.add(new RouteClaim.Request(rank, entry.rights(), validator.routes(place, entry.rights())));
+                Place known = place.hasUnknownDomain() ? place.withDomains(sites(entry.rights(), place)) : place;
+                next.add(new RouteClaim.Request(rank, entry.rights(), validator.routes(known, entry.rights())));
             }
         }
         List<RouteClaim.Request> before = requests.getOrDefault(name, List.of());
@@ -498,19 +545,33 @@ final class ClosedPaths {
         }
     }
 
+    /** The hosts at which an application of an owner would get the requests for the paths of a place, and any host. */
+    private List<String> sites(Claims rights, Place place) {
+        Predicate<RouteClaim> getsPath = claim -> claim.kind() == RouteSet.Kind.HTTP
+                && !claim.claimant().rank().closed()
+                && claim.claimant().rights().equals(rights)
+                && claim.paths().stream()
+                        .anyMatch(prefix -> place.paths().stream().anyMatch(path -> path.startsWith(prefix)));
+        List<String> hosts = new ArrayList<>(List.of(Claims.ANY_DOMAIN));
+        claims.hosts().forEach((host, onHost) -> {
+            if (onHost.stream().anyMatch(getsPath)) {
+                hosts.add(host);
+            }
+        });
+        return hosts;
+    }
+
     /** Says which applications are closed and how to reopen them, and which are beyond the limits. */
-    List<ProblemFinder.Finding> findings(RouteAssignment assignment, Map<String, RegisteredApplication> applications) {
+    List<ProblemFinder.Finding> findings(
+            RouteAssignment assignment, Map<String, RegisteredApplication> applications, Instant now) {
+        nextReport = Optional.empty();
         Set<Offered> present = allOffered();
         Set<ProblemFinder.Finding> findings = new LinkedHashSet<>();
         Map<Claims, Integer> reported = new HashMap<>();
         for (ClosedPath entry : all()) {
             String name = entry.name();
-            Optional<String> route = assignment
-                    .closedRoute(name)
-                    .or(() -> Optional.ofNullable(applications.get(name))
-                            .filter(RegisteredApplication::isOnlyRemembered)
-                            .flatMap(
-                                    application -> application.routes().stream().findFirst()));
+            Optional<String> route =
+                    assignment.closedRoute(name).or(() -> rememberedRoute(applications.get(name), now));
             if (route.isPresent()
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
@@ -542,6 +603,24 @@ final class ClosedPaths {
                         "unrecorded",
                         "The paths of " + names.get(0) + " would not stay closed")));
         return List.copyOf(findings);
+    }
+
+    /** A route of an application that has been without a backend for longer than a restart takes. */
+    private Optional<String> rememberedRoute(@Nullable RegisteredApplication application, Instant now) {
+        if (application == null || !application.isOnlyRemembered()) {
+            return Optional.empty();
+        }
+        Instant due = Objects.requireNonNull(application.rememberedSince()).plus(REPORT_AFTER);
+        if (due.isAfter(now)) {
+            nextReport = nextReport.filter(due::isAfter).or(() -> Optional.of(due));
+            return Optional.empty();
+        }
+        return application.routes().stream().findFirst();
+    }
+
+    /** When the {@link #findings} change although nothing else does. */
+    Optional<Instant> nextReport() {
+        return nextReport;
     }
 
     private static ProblemFinder.Finding warning(String name, String message, String condition, String summary) {

@@ -96,18 +96,17 @@ record Offer(
         return !endpoints.isEmpty() || onlyResponds();
     }
 
-    /** Two hashes, divided by a slash: of its endpoints, and of its definition. A restart of either side changes neither. */
-    String fingerprint() {
+    /** A hash of its owner, its routes and its own settings. Another address, version or source does not change it. */
+    String definitionHash() {
+        return hash(Arrays.asList(new TreeSet<>(routes.hosts()), routes.paths(), terms.written(), rights, isChild()));
+    }
+
+    /** A hash of its endpoints. A restart of either side does not change it. */
+    String endpointsHash() {
         return hash(endpoints.stream()
-                        .map(one -> one.getAddress().getHostAddress() + ':' + one.getPort())
-                        .sorted()
-                        .toList())
-                + '/'
-                + hash(Arrays.asList(
-                        new TreeSet<>(routes.hosts()),
-                        routes.paths(),
-                        terms.version().text(),
-                        terms.written()));
+                .map(one -> one.getAddress().getHostAddress() + ':' + one.getPort())
+                .sorted()
+                .toList());
     }
 
     private static String hash(List<?> parts) {

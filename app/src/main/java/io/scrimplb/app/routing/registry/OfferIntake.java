@@ -108,14 +108,24 @@ final class OfferIntake {
                             + OfferValidator.listed(doubles) + "; rename them");
         }
         fitting.refusal().ifPresent(refusal -> applications.refuse(source, refusal));
-        List<ClosedPaths.Definition> definitions = announcement.applications().stream()
-                .flatMap(application -> definition(source, application, ownerRights(application, rights)).stream())
-                .toList();
+        List<ClosedPaths.Definition> definitions = definitions(source, announcement, rights);
         if (away) {
             applications.closed().defineAway(definitions, now);
         } else {
             applications.closed().define(source, definitions, now);
         }
+    }
+
+    /** As {@link Registry#closePathsOf}. */
+    void closePathsOf(SavedBackend backend, Instant now) {
+        Claims rights = comparable(backend.facts().claims());
+        applications.closed().defineAway(definitions(backend.member().id(), backend.announcement(), rights), now);
+    }
+
+    private List<ClosedPaths.Definition> definitions(String source, Announcement announcement, Claims rights) {
+        return announcement.applications().stream()
+                .flatMap(application -> definition(source, application, ownerRights(application, rights)).stream())
+                .toList();
     }
 
     /** Empty if the owner may have none of its routes. */
@@ -125,7 +135,9 @@ final class OfferIntake {
         boolean readable = !application.isClosed();
         boolean closes =
                 !readable || validator.isProtected(name, application.options().settings());
-        return closes && validator.routes(place, rights).isEmpty()
+        return closes
+                        && !place.hasUnknownDomain()
+                        && validator.routes(place, rights).isEmpty()
                 ? Optional.empty()
                 : Optional.of(new ClosedPaths.Definition(
                         name, rights, place, closes, readable, readable && isAccepted(source, name)));

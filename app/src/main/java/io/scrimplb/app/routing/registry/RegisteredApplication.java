@@ -49,8 +49,11 @@ final class RegisteredApplication {
     /** Sources that do not take part because of their join tokens. */
     private Set<String> excluded = Set.of();
 
-    /** The {@linkplain Offer#fingerprint fingerprints} of offers that do not take part because they are {@link Rivals}. */
-    private List<String> keptOut = List.of();
+    /** Tells the offers that must not stand in for a protected one. */
+    private Rivals rivals = Rivals.NONE;
+
+    /** Offers with which the source of the filters in force has changed to a definition that was left out. Until {@link #keepOut}. */
+    private List<Offer> adopted = List.of();
 
     private @Nullable ApplicationProtocol protocol;
     private RolloutPlan plan = RolloutPlan.NONE;
@@ -85,7 +88,8 @@ final class RegisteredApplication {
         copy.retained.copyFrom(retained);
         copy.requests = requests;
         copy.excluded = excluded;
-        copy.keptOut = keptOut;
+        copy.rivals = rivals;
+        copy.adopted = adopted;
         copy.protocol = protocol;
         copy.plan = plan;
         copy.holders = holders;
@@ -122,6 +126,11 @@ final class RegisteredApplication {
 
     /** Adds or replaces an offer. */
     void put(Offer offer, Instant now) {
+        Offer before = offers.get(offer.source());
+        if (before != null && rivals.keepsOut(offer) && servingOffers().containsAll(before.byEndpoint())) {
+            adopted = Stream.concat(adopted.stream(), Stream.of(offer)).toList();
+            rivals = rivals.without(offer);
+        }
         retained.remove(offer.source());
         offers.put(offer.source(), sharingRoutes(offer));
         settle(now);
@@ -325,16 +334,22 @@ final class RegisteredApplication {
         return speaksTheProtocol(offer) && !isExcluded(offer) && !isKeptOut(offer);
     }
 
-    /** Replaces the fingerprints of the offers that must not stand in for a protected one. */
-    void keepOut(List<String> fingerprints, Instant now) {
-        if (!fingerprints.equals(keptOut)) {
-            keptOut = fingerprints;
+    /** Replaces the rivals of the {@link ClosedPaths} with this name. */
+    void keepOut(Rivals next, Instant now) {
+        adopted = List.of();
+        if (!next.equals(rivals)) {
+            rivals = next;
             settle(now);
         }
     }
 
     boolean isKeptOut(Offer offer) {
-        return !keptOut.isEmpty() && keptOut.contains(offer.fingerprint());
+        return rivals.keepsOut(offer);
+    }
+
+    /** Removes the rivals that a change of the offers has settled. */
+    Rivals withoutSettled(Rivals known) {
+        return adopted.stream().reduce(known.withoutSettled(offers.values()), Rivals::without, Rivals::and);
     }
 
     /** Whether an offer does not take part because of its join token. */

@@ -293,6 +293,14 @@ public final class Registry {
         return !taken.isEmpty();
     }
 
+    /**
+     * Records the protected paths of the backends of an earlier run, without serving them. For the first start after an upgrade from a
+     * version that kept no closed paths. Call it after {@link #policy} and before the first announcement.
+     */
+    public void closePathsOf(List<SavedBackend> backends) {
+        backends.forEach(backend -> intake.closePathsOf(backend, clock.instant()));
+    }
+
     /** Forgets what backends that are away have offered of a removed application, and what is remembered of it. */
     private void forgetRemoved(ClosedPath entry) {
         for (RegisteredMember known : members.away()) {

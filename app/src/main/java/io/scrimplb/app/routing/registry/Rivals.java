@@ -1,14 +1,16 @@
 package io.scrimplb.app.routing.registry;
 
+import java.util.Collection;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * What competes with a protected application. Only a new definition reopens a {@link ClosedPath}, so one that was already waiting has to be
  * recognised, also after a restart. Immutable.
  *
- * @param waiting names of the applications without protection that have asked for one of its routes, and the
- *     {@linkplain Offer#fingerprint fingerprints} of offers with its own name that were left out. They do not get its routes
+ * @param waiting names of the applications that have asked for one of its routes, and a {@link Mark} for each offer with its own name that
+ *     was left out. They do not get its routes
  * @param earlier names of the applications of other tenants that had one of its routes before it. They keep that route
  */
 public record Rivals(List<String> waiting, List<String> earlier) {
@@ -16,6 +18,41 @@ public record Rivals(List<String> waiting, List<String> earlier) {
 
     /** Entries in each list. Further ones are not recorded. */
     static final int MAX_LISTED = 20;
+
+    /** Many replicas can have one definition. Their marks must leave room for other rivals. */
+    private static final int MAX_MARKS_PER_DEFINITION = 4;
+
+    /**
+     * An offer that was left out.
+     *
+     * @param definition its {@link Offer#definitionHash}
+     * @param endpoints its {@link Offer#endpointsHash}
+     * @param inForce the same hash of the offer whose filters were in force. At those endpoints, the definition counts as new
+     */
+    private record Mark(String definition, String endpoints, String inForce, String source) {
+        Mark(Offer rival, String inForce) {
+            this(rival.definitionHash(), rival.endpointsHash(), inForce, rival.source());
+        }
+
+        /** Empty for the name of an application. */
+        static Stream<Mark> parse(String text) {
+            String[] parts = text.split("/", 4);
+            return parts.length < 4 ? Stream.empty() : Stream.of(new Mark(parts[0], parts[1], parts[2], parts[3]));
+        }
+
+        String text() {
+            return String.join("/", definition, endpoints, inForce, source);
+        }
+
+        boolean hasDefinitionOf(Offer offer) {
+            return definition.equals(offer.definitionHash());
+        }
+
+        boolean hasOriginOf(Offer offer) {
+            return source.equals(offer.source())
+                    || (!offer.endpoints().isEmpty() && endpoints.equals(offer.endpointsHash()));
+        }
+    }
 
     public Rivals {
         waiting = waiting.stream().distinct().limit(MAX_LISTED).sorted().toList();
@@ -36,15 +73,54 @@ public record Rivals(List<String> waiting, List<String> earlier) {
         return waiting.contains(rival) ? this : and(new Rivals(List.of(), List.of(rival)));
     }
 
-    /** Forgets what the source of an offer has offered before at the same endpoints. */
-    Rivals withoutPredecessorsOf(Offer offer) {
-        String present = offer.fingerprint();
-        String endpoints = present.substring(0, present.indexOf('/') + 1);
+    /** Adds an offer that is left out because its filters differ from those of the offer in force. */
+    Rivals withWaiting(Offer rival, Offer inForce) {
+        boolean hasRoom = marksOf(rival).count() < MAX_MARKS_PER_DEFINITION;
+        return hasRoom ? withWaiting(new Mark(rival, inForce.endpointsHash()).text()) : this;
+    }
+
+    /** Adds an offer that is left out because it has another owner. */
+    Rivals withForeign(Offer rival) {
+        return keepsOut(rival) ? this : withWaiting(new Mark(rival, "").text());
+    }
+
+    /** Whether an offer has a definition that was left out, whatever its address, version and source are now. */
+    boolean keepsOut(Offer offer) {
+        return !waiting.isEmpty() && marksOf(offer).findAny().isPresent() && !isAdoptedBy(offer);
+    }
+
+    /** Whether the endpoints whose filters were in force now have a definition that was left out. */
+    private boolean isAdoptedBy(Offer offer) {
+        return !offer.endpoints().isEmpty()
+                && marksOf(offer).anyMatch(mark -> mark.inForce().equals(offer.endpointsHash()));
+    }
+
+    /** Forgets the definitions that were adopted, and those that their sources have replaced and nobody else offers. */
+    Rivals withoutSettled(Collection<Offer> offers) {
+        return without(mark -> {
+            List<Offer> same = offers.stream().filter(mark::hasDefinitionOf).toList();
+            return same.isEmpty()
+                    ? offers.stream().anyMatch(mark::hasOriginOf)
+                    : same.stream().anyMatch(this::isAdoptedBy);
+        });
+    }
+
+    /** Forgets that the definition of an offer was left out. */
+    Rivals without(Offer offer) {
+        return without(mark -> mark.hasDefinitionOf(offer));
+    }
+
+    private Rivals without(Predicate<Mark> ended) {
         return new Rivals(
                 waiting.stream()
-                        .filter(rival -> rival.equals(present) || !rival.startsWith(endpoints))
+                        .filter(rival -> Mark.parse(rival).noneMatch(ended))
                         .toList(),
                 earlier);
+    }
+
+    private Stream<Mark> marksOf(Offer offer) {
+        String prefix = offer.definitionHash() + '/';
+        return waiting.stream().filter(rival -> rival.startsWith(prefix)).flatMap(Mark::parse);
     }
 
     int chars() {

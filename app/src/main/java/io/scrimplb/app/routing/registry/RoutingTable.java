@@ -154,9 +154,12 @@ final class RoutingTable {
         return certificateHosts;
     }
 
-    /** When an update is needed although nothing changed: another host may need a certificate, or a maintenance ends. */
+    /** When an update is needed although nothing changed: another host may need a certificate, a maintenance ends, or a closed path has to be reported. */
     Optional<Instant> deadline() {
-        return Stream.of(certificateQuota.deadline(), decisions.maintenanceEnd())
+        return Stream.of(
+                        certificateQuota.deadline(),
+                        decisions.maintenanceEnd(),
+                        applications.closed().nextReport())
                 .flatMap(Optional::stream)
                 .min(Comparator.naturalOrder());
     }
@@ -201,7 +204,7 @@ final class RoutingTable {
                 ProblemFinder.openPorts(spec, applications.applications(), handles(RegisteredMember::hasTunnel)));
         findCertificateHosts(assignment, findings, now);
         findUnusedSettings(policy.shared(), findings);
-        findings.addAll(applications.closed().findings(assignment, applications.applications()));
+        findings.addAll(applications.closed().findings(assignment, applications.applications(), now));
 
         problems = problemFinder.find(assignment, applications.applications(), findings, now);
     }

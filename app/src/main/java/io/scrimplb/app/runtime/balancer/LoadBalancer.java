@@ -347,6 +347,7 @@ public final class LoadBalancer implements RunningRole {
                 admin,
                 cluster,
                 Features.OTHERS,
+                Feature.onStart(() -> closed.takeOver(config.policy(), savedBackends)),
                 // Opens the ports for clients, with what the others have read.
                 routing,
                 Feature.onStart(cluster::publish),

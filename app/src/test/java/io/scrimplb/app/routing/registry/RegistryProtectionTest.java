@@ -22,6 +22,7 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The routes of a protected application stay closed, however it disappears, until its owner reopens them. */
@@ -31,6 +32,9 @@ class RegistryProtectionTest {
     private static final Application ADMIN = application("admin", "a.test", "/admin", ALLOW);
     private static final String SITE_ROUTE = "8080 a.test / site";
     private static final String CLOSED_ROUTE = "8080 a.test /admin scrimp:closed";
+
+    private static final String OTHER_ALLOW = ALLOW.replace("192.0.2", "198.51.100");
+    private static final Duration RESTART = Duration.ofSeconds(15);
 
     private final TestCluster cluster = new TestCluster();
     private long revision = 100;
@@ -67,10 +71,27 @@ class RegistryProtectionTest {
         cluster.backend("web", SITE).backend("other", ADMIN, application("wiki", "a.test", "/wiki", null));
 
         cluster.die("other");
-        assertThat(cluster.problems()).singleElement().asString().contains("scrimp remove admin");
+        cluster.pass(RESTART);
+        assertThat(cluster.problems())
+                .filteredOn(line -> line.startsWith("application"))
+                .singleElement()
+                .asString()
+                .contains("scrimp remove admin");
         passDays();
 
         assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+        assertThat(cluster.problems()).singleElement().asString().contains("scrimp remove admin");
+    }
+
+    @Test
+    void aBackendIsReportedAsClosedOnlyIfItStaysAwayForLongerThanARestart() {
+        cluster.backend("web", ADMIN).goodbye("web", ADMIN);
+
+        cluster.die("web");
+        cluster.pass(RESTART.minusSeconds(1));
+        assertThat(cluster.problems()).isEmpty();
+
+        cluster.pass(Duration.ofSeconds(1));
         assertThat(cluster.problems()).singleElement().asString().contains("scrimp remove admin");
     }
 
@@ -221,8 +242,79 @@ class RegistryProtectionTest {
     }
 
     @Test
+    void aReplicaThatStillHasTheOldProtectionDoesNotStandIn() {
+        Application changed = application("admin", "a.test", "/admin", OTHER_ALLOW);
+        cluster.backend("web", SITE).backend("one", ADMIN).backend("two", ADMIN);
+        announce("one", Claims.UNLIMITED, changed);
+        cluster.registry.spec();
+
+        cluster.die("one");
+        passDays();
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+
+        announce("two", Claims.UNLIMITED, changed);
+        assertThat(cluster.endpoints("admin")).containsExactly("two");
+    }
+
+    @Test
+    void aReplicaThatHasFollowedIsNoRivalAnyMore() {
+        Application changed = application("admin", "a.test", "/admin", OTHER_ALLOW);
+        cluster.backend("one", changed).backend("two", ADMIN).registry.spec();
+
+        cluster.announce("two", changed);
+        cluster.registry.spec();
+
+        assertThat(cluster.registry.closedPaths().get(0).rivals()).isEqualTo(Rivals.NONE);
+    }
+
+    private static Application admin(@Nullable String settings, int port, @Nullable String version) {
+        var options = new ApplicationOptions(null, null, null, settings);
+        return new Application(
+                "admin",
+                List.of("a.test"),
+                List.of("/admin"),
+                null,
+                port,
+                ApplicationProtocol.HTTP,
+                version,
+                100,
+                options);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3001,", "3000, 2.0.0"})
+    void aWaitingReplicaIsNotNewAtAnotherAddressOrWithAnotherVersion(int port, @Nullable String version) {
+        cluster.backend("web", SITE).backend("one", ADMIN).backend("two", admin(null, 3000, null));
+        cluster.registry.spec();
+        cluster.die("one");
+        passDays();
+
+        cluster.leave("two");
+        cluster.nextRun("two", admin(null, port, version));
+
+        assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 3000", "false, 3001", "true, 3000"})
+    void theBackendWhoseFiltersAreInForceCanReturnToThoseOfAWaitingReplica(boolean restart, int port) {
+        cluster.backend("one", admin(OTHER_ALLOW, 3000, null)).backend("two", ADMIN);
+        assertThat(cluster.endpoints("admin")).containsExactly("one");
+
+        if (restart) {
+            cluster.leave("one");
+            cluster.nextRun("one", admin(ALLOW, port, null));
+        } else {
+            cluster.announce("one", admin(ALLOW, port, null));
+        }
+
+        assertThat(cluster.endpoints("admin")).containsExactlyInAnyOrder("one", "two");
+        assertThat(cluster.problems()).isEmpty();
+    }
+
+    @Test
     void anotherMachineThatUsesTheNameElsewhereReopensNothing() {
-        Application elsewhere = application("admin", "b.test", "/", ALLOW.replace("192.0.2", "198.51.100"));
+        Application elsewhere = application("admin", "b.test", "/", OTHER_ALLOW);
         cluster.backend("web", SITE)
                 .backend("one", ADMIN)
                 .backend("two", elsewhere)
@@ -264,6 +356,30 @@ class RegistryProtectionTest {
         assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"admin", "other"})
+    void aTenantWithItsOwnProtectionDoesNotTakeTheRouteOfAnotherOne(String name) {
+        cluster.limited("owner", token("a.test"), ADMIN);
+        announce("owner", token("a.test"));
+
+        cluster.limited("equal", token("a.test", "b.test"), application(name, "a.test", "/admin", OTHER_ALLOW));
+        assertThat(cluster.routes()).containsExactly(CLOSED_ROUTE);
+
+        announce("owner", token("a.test"), ADMIN);
+        assertThat(cluster.routes()).containsExactly("8080 a.test /admin admin");
+        assertThat(cluster.endpoints("admin@a.test")).containsExactly("owner");
+    }
+
+    @Test
+    void ofTwoTenantsThatServeAProtectedApplicationTogetherEitherOneCanGo() {
+        cluster.limited("first", token("a.test"), ADMIN);
+        cluster.limited("second", token("a.test", "b.test"), ADMIN).registry.spec();
+
+        announce("first", token("a.test"));
+
+        assertThat(cluster.routes()).containsExactly("8080 a.test /admin admin");
+    }
+
     @Test
     void aTenantCannotCloseTheRouteThatAnotherOneHadFirst() {
         cluster.limited("first", token("a.test", "b.test"), application("open", "a.test", "/admin", null));
@@ -302,6 +418,25 @@ class RegistryProtectionTest {
         cluster.backend("web", http("first", "a.test").closed(0), ADMIN.closed(1), SITE);
 
         assertThat(cluster.routes()).containsExactly(SITE_ROUTE, CLOSED_ROUTE);
+    }
+
+    @Test
+    void aPathWithAnUnknownDomainIsClosedOnlyWhereASiteOfItsOwnerWouldGetIt() {
+        Claims rights = token("*.test");
+        Application broken =
+                application("admin", Application.UNKNOWN_DOMAIN, "/admin", null).closed(0);
+        cluster.backend("web", http("operator", "b.test")).limited("other", token("c.test"), http("shop", "c.test"));
+        cluster.limited("tenant", rights, broken, application("own", "d.test", "/admin", null))
+                .registry
+                .spec();
+
+        cluster.limited("later", rights, SITE, application("wiki", "e.test", "/wiki", null));
+        assertThat(cluster.routes())
+                .filteredOn(route -> route.endsWith("closed"))
+                .containsExactly(CLOSED_ROUTE);
+
+        announce("tenant", rights, application("admin", "f.test", "/admin", null));
+        assertThat(cluster.routes()).noneMatch(route -> route.endsWith("closed"));
     }
 
     @Test
