@@ -43,6 +43,9 @@ final class DestinationCheck {
      */
     private static final int MAX_PREDICTED_SUBSTITUTES = 4;
 
+    /** Length in bytes of the longest directory for whose index files the filters are evaluated in advance. */
+    private static final int MAX_PREDICTED_DIRECTORY_BYTES = 512;
+
     private static final HeaderEdit NO_SUBSTITUTE =
             HeaderEdit.set(LocalContent.FILE_HEADER, LocalContent.NO_SUBSTITUTE);
 
@@ -192,8 +195,10 @@ final class DestinationCheck {
         if (!isFallback && !path.decoded().endsWith("/")) {
             return false;
         }
-        if (!isFallback && path.anyReading(reading -> !reading.equals(path.decoded()))) {
-            // Finding the readings again for each index file would multiply the work.
+        if (!isFallback
+                && (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
+                        || path.anyReading(reading -> !reading.equals(path.decoded())))) {
+            // Checking a crafted path again for each index file would multiply the work.
             return true;
         }
         String file = (isFallback ? "" : path.decoded()) + RequestPath.bytesOf(name);

@@ -449,6 +449,17 @@ class ProtectedPathsTest {
         assertThat(received).filteredOn("/docs/"::equals).hasSize(requests);
     }
 
+    @ParameterizedTest
+    @CsvSource({"a%20b, 1, 1", "a%2Fb, 1, 2", "+, 600, 2"})
+    void theEndpointIsAlsoAskedAboutADirectoryThatIsCostlyToCheck(String part, int times, int requests)
+            throws IOException {
+        String target = "/" + part.repeat(times) + "/";
+        proxy.start(site(protection("when paths=/admin"), files(endpoint, List.of("index.html"))));
+
+        assertThat(outcome(target)).isEqualTo(target);
+        assertThat(received).filteredOn(target::equals).hasSize(requests);
+    }
+
     @Test
     void theNumberOfProtectedPathsTimesRewritesIsLimited() {
         List<FilterSpec> filters = new ArrayList<>(Collections.nCopies(65, rewrite("/a /b")));
