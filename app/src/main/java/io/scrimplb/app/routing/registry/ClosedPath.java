@@ -69,13 +69,13 @@ public record ClosedPath(
                     .toList();
         }
 
-        static Place of(Application application) {
+        static Place of(Application application, boolean permitted) {
             return new Place(
                     application.protocol(),
                     application.listenPort(),
                     application.domains(),
                     application.paths(),
-                    false);
+                    permitted);
         }
 
         /** Whether another application could get its requests. */

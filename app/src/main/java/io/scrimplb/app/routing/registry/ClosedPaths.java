@@ -62,6 +62,10 @@ final class ClosedPaths {
         private Key key() {
             return new Key(name, rights);
         }
+
+        private boolean needsEntry() {
+            return closes && place.canFallThrough();
+        }
     }
 
     /** An application and its owner. */
@@ -128,7 +132,7 @@ final class ClosedPaths {
     void define(String source, List<Definition> definitions, Instant now) {
         Set<Offered> own = new HashSet<>();
         for (Definition definition : definitions) {
-            if (definition.closes() && definition.place().canFallThrough()) {
+            if (definition.needsEntry()) {
                 // An unreadable change of an application that is still served hides nothing at the same place.
                 boolean readable = definition.readable()
                         || definitions.stream()
@@ -140,22 +144,16 @@ final class ClosedPaths {
         }
         setOffered(source, own);
         if (!entries.isEmpty()) {
-            Set<Offered> replaced = new HashSet<>();
-            definitions.stream().filter(Definition::accepted).forEach(accepted -> findReplaced(accepted, replaced));
-            replaced.stream()
-                    .filter(old -> !isOffered(old.key(), old.place(), any -> true))
-                    .forEach(old -> update(old.key(), places -> places.remove(old.place()), now));
-        }
-        for (Definition definition : definitions) {
-            if (definition.accepted() && isRemoved(definition.key())) {
-                update(definition.key(), places -> true, now);
-            }
+            definitions.stream().filter(Definition::accepted).forEach(accepted -> reopenReplaced(accepted, now));
         }
         own.forEach(one -> close(one.key(), one.place(), now));
     }
 
-    /** An accepted definition replaces its owner's places with the same name, and those with other names whose routes it has. */
-    private void findReplaced(Definition definition, Set<Offered> replaced) {
+    /** An accepted definition replaces its owner's places with the same name, and those with other names whose routes it has. It also ends a removal. */
+    private void reopenReplaced(Definition definition, Instant now) {
+        if (isRemoved(definition.key())) {
+            update(definition.key(), places -> true, now);
+        }
         Place place = definition.place();
         Set<String> names = new HashSet<>(withUnknownDomain);
         names.add(definition.name());
@@ -170,9 +168,13 @@ final class ClosedPaths {
             if (!sameName && !definition.closes() && rivals(key).waiting().contains(definition.name())) {
                 continue;
             }
-            places(key).stream()
-                    .filter(old -> sameName ? !(definition.closes() && old.equals(place)) : place.covers(old))
-                    .forEach(old -> replaced.add(new Offered(key, old, true)));
+            Predicate<Place> replaced =
+                    old -> sameName ? !(definition.closes() && old.equals(place)) : place.covers(old);
+            update(
+                    key,
+                    places -> places.removeIf(
+                            replaced.and(old -> sources(key, old).findAny().isEmpty())),
+                    now);
         }
     }
 
@@ -325,7 +327,7 @@ final class ClosedPaths {
     /** Takes the last definitions of a source that is away. They may be outdated, so they reopen nothing and undo no removal. */
     void defineAway(List<Definition> definitions, Instant now) {
         definitions.stream()
-                .filter(one -> one.closes() && one.place().canFallThrough() && !isRemoved(one.key()))
+                .filter(one -> one.needsEntry() && !isRemoved(one.key()))
                 .forEach(one -> close(one.key(), one.place(), now));
     }
 
@@ -341,13 +343,15 @@ final class ClosedPaths {
         }
     }
 
-    private boolean isOffered(Key key, Place place, Predicate<String> sources) {
-        return isOffered(new Offered(key, place, true), sources) || isOffered(new Offered(key, place, false), sources);
+    /** The sources that are present and have a definition of a place, whether it can be read or not. */
+    private Stream<String> sources(Key key, Place place) {
+        return Stream.concat(sources(new Offered(key, place, true)), sources(new Offered(key, place, false)));
     }
 
-    private boolean isOffered(Offered wanted, Predicate<String> sources) {
+    private Stream<String> sources(Offered wanted) {
         return offered.entrySet().stream()
-                .anyMatch(source -> source.getValue().contains(wanted) && sources.test(source.getKey()));
+                .filter(source -> source.getValue().contains(wanted))
+                .map(Map.Entry::getKey);
     }
 
     private Set<Offered> allOffered() {
@@ -370,7 +374,7 @@ final class ClosedPaths {
         named.forEach(entry -> {
             Key key = new Key(entry);
             List<Place> kept = entry.places().stream()
-                    .filter(place -> isOffered(new Offered(key, place, true), other -> !other.equals(source)))
+                    .filter(place -> sources(new Offered(key, place, true)).anyMatch(other -> !other.equals(source)))
                     .toList();
             if (kept.size() < entry.places().size()) {
                 removals.add(
@@ -382,8 +386,10 @@ final class ClosedPaths {
 
     /** Whether a source that is present still has a definition for this entry that cannot be read. */
     boolean hasUnreadableDefinition(ClosedPath entry) {
-        return allOffered().stream()
-                .anyMatch(one -> !one.readable() && one.key().equals(new Key(entry)));
+        Key key = new Key(entry);
+        return offered.values().stream()
+                .flatMap(Set::stream)
+                .anyMatch(one -> !one.readable() && one.key().equals(key));
     }
 
     /**
@@ -575,9 +581,7 @@ final class ClosedPaths {
             if (route.isPresent()
                     && !isDefined(entry, present)
                     && reported.merge(entry.rights(), 1, Integer::sum) <= MAX_REPORTED) {
-                boolean unreadable = entry.places().stream()
-                        .anyMatch(place -> present.contains(new Offered(new Key(entry), place, false)));
-                String reason = unreadable
+                String reason = hasUnreadableDefinition(entry)
                         ? "its definition cannot be used: correct the definition, or delete it and"
                         : "it was protected or its definition could not be read: define the application again, or";
                 findings.add(warning(

@@ -131,7 +131,7 @@ final class OfferIntake {
     /** Empty if the owner may have none of its routes. */
     private Optional<ClosedPaths.Definition> definition(String source, Application application, Claims rights) {
         String name = validator.name(application, rights);
-        ClosedPath.Place place = ClosedPath.Place.of(application);
+        ClosedPath.Place place = ClosedPath.Place.of(application, false);
         boolean readable = !application.isClosed();
         boolean closes =
                 !readable || validator.isProtected(name, application.options().settings());

@@ -66,12 +66,7 @@ final class StaticOffers {
     void replaceUnreadable(List<Application> closed, Instant now) {
         List<ClosedPaths.Definition> definitions = closed.stream()
                 .map(one -> new ClosedPaths.Definition(
-                        one.name(),
-                        Claims.UNLIMITED,
-                        new ClosedPath.Place(one.protocol(), one.listenPort(), one.domains(), one.paths(), true),
-                        true,
-                        false,
-                        false))
+                        one.name(), Claims.UNLIMITED, ClosedPath.Place.of(one, true), true, false, false))
                 .toList();
         table.closed().define(Offer.STATIC, definitions, now);
     }
