@@ -62,6 +62,7 @@ public final class EndpointSearch {
     private boolean needsNew;
 
     private boolean expectsPooling;
+    private boolean headAsksToClose;
 
     /** Whether the request was already repeated on a new connection to the same endpoint. */
     private boolean reconnected;
@@ -123,7 +124,13 @@ public final class EndpointSearch {
         needsNew = sendsProxyHeader() || (refusesIdle && !bound);
         askedToClose = (needsNew && !bound) || reuse == HealthSpec.Reuse.NEVER || head.hasUnusualBody();
         expectsPooling = !askedToClose && !bound && !head.upgrade;
+        headAsksToClose = askedToClose && !head.upgrade;
         return askedToClose;
+    }
+
+    /** Whether the head of the request has the line {@code Connection: close}. */
+    public boolean headAsksToClose() {
+        return headAsksToClose;
     }
 
     /** Whether the head of the request leaves the connection open for the requests of other clients. */

@@ -7,6 +7,7 @@ import io.scrimplb.proxy.filter.LogFilter;
 import io.scrimplb.proxy.filter.RequestFilter;
 import io.scrimplb.proxy.filter.Responder;
 import io.scrimplb.proxy.health.Outcome;
+import io.scrimplb.proxy.http.BodyStart;
 import io.scrimplb.proxy.http.ForwardedClient;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MalformedBodyException;
@@ -22,6 +23,7 @@ import io.scrimplb.proxy.upstream.Attempt;
 import io.scrimplb.proxy.upstream.Upstream;
 import java.net.InetAddress;
 import java.util.Objects;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * what comes back. All run on one event loop. An exchange that has ended is used again for another request.
  */
 public final class Exchange {
+    /** How long a head waits for the {@linkplain BodyStart start of its body}, which most clients send at once. */
+    private static final long BODY_START_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
     private final ExchangeResources resources;
     private final RequestFacts facts = new RequestFacts();
     private final OutgoingRequest request = new OutgoingRequest();
@@ -50,6 +55,11 @@ public final class Exchange {
 
     /** Set while the request waits for a filter or for valid routes. */
     private @Nullable HeldRequest held;
+
+    /** Whether the search for an endpoint waits for the start of the body, which decides whether the connection can be reused. */
+    private boolean awaitsBody;
+
+    private long awaitsBodySinceNanos;
 
     /** The connection or stream that serves the request; null before there is one and after the response. */
     private @Nullable EndpointStream endpoint;
@@ -119,6 +129,10 @@ public final class Exchange {
                     .filterRunner()
                     .of(this, from, snapshot(), waited.head(), facts, trusted)
                     .resume(waited, rest);
+            if (client == from && awaitsBody) {
+                from.advance();
+                flushEndpoint();
+            }
         } catch (RuntimeException e) {
             resources.unexpectedFailure(e);
             if (client == from) {
@@ -175,11 +189,25 @@ public final class Exchange {
         boolean encrypted = upstream.connection().protocol() == EndpointProtocol.HTTPS;
         endpointBytes = Footprint.SOCKET + (encrypted ? Footprint.TLS : 0);
         charge();
-        search.start(from.bound(), facts);
+        awaitsBody = request.bodyStart() == BodyStart.UNKNOWN && !head.expectsContinue && !search.headAsksToClose();
+        if (awaitsBody) {
+            awaitsBodySinceNanos = now();
+        } else {
+            search.start(from.bound(), facts);
+        }
     }
 
     /** Forwards more of the request's body. Does nothing until an endpoint takes the request. */
     public void forwardBody(ByteBuf in) {
+        if (awaitsBody && in.isReadable()) {
+            ClientStream from = client();
+            request.inspect(in);
+            search.start(from.bound(), facts);
+            if (client != from) {
+                return;
+            }
+            awaitsBody = false;
+        }
         EndpointStream to = endpoint;
         if (to == null) {
             return;
@@ -254,6 +282,11 @@ public final class Exchange {
         accounting.lasts();
         if (held != null && held.awaitsRoutes() && !resources.context().routesExpired(nowNanos)) {
             held.resume(passing -> null);
+        }
+        if (awaitsBody && nowNanos - awaitsBodySinceNanos > BODY_START_NANOS) {
+            awaitsBody = false;
+            search.start(client().bound(), facts);
+            return;
         }
         EndpointStream from = endpoint;
         if (from == null) {
@@ -352,7 +385,8 @@ public final class Exchange {
         endpoint = to;
         progress.advanced(now());
         request.sendTo(to, now());
-        if (!request.done()) {
+        // While awaitsBody is set, the caller is forwardBody, which goes on by itself.
+        if (!request.done() && !awaitsBody) {
             client().advance();
             to.flush();
         }
@@ -436,6 +470,7 @@ public final class Exchange {
 
     /** Counts and logs the exchange, and makes it free for another request. */
     void end(@Nullable ErrorCause cause) {
+        awaitsBody = false;
         request.drop();
         accounting.end(cause, search.attempt().retries());
         search.attempt().end(Outcome.of(cause));

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.exchange;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
+import io.scrimplb.proxy.http.BodyStart;
 import io.scrimplb.proxy.http.HeadBuffer;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.MalformedBodyException;
@@ -22,6 +23,8 @@ public final class OutgoingRequest {
     /** The head, then the kept part of the body. */
     private final HeadBuffer first = new HeadBuffer();
 
+    private BodyStart bodyStart = BodyStart.HARMLESS;
+    private long contentLength;
     private int headLength;
     private boolean idempotent;
     private boolean unframed;
@@ -45,6 +48,12 @@ public final class OutgoingRequest {
         // Only an HTTP/2 endpoint can say that it did not process a request.
         worthKeeping = !framed || idempotent;
         unframed = !framed && head.unknownLength();
+        contentLength = head.lines.contentLength;
+        bodyStart = contentLength > 0 && !head.unknownLength() ? BodyStart.UNKNOWN : BodyStart.HARMLESS;
+        if (head.upgrade && head.hasBody()) {
+            // The head cannot ask to close in the usual way, and a successful upgrade ends the reuse anyway.
+            bodyStart = BodyStart.LIKE_A_REQUEST;
+        }
         boolean unknownLength = head.lines.contentLength == HeaderLines.NO_LENGTH;
         // HTTP/1.1 needs only the announced length. HTTP/2 also needs the end of the client's stream.
         if (head.http2 && !head.endsStream && (unknownLength || !framed)) {
@@ -64,7 +73,20 @@ public final class OutgoingRequest {
         body.editTrailers(facts.requestEdits);
     }
 
+    /** Looks at bytes of the body that have arrived, without consuming them. */
+    void inspect(ByteBuf in) {
+        if (bodyStart == BodyStart.UNKNOWN) {
+            bodyStart = BodyStart.of(in, contentLength);
+        }
+    }
+
+    /** Unless this is {@link BodyStart#HARMLESS} when the head is sent, an HTTP/1.1 endpoint must close the connection afterwards. */
+    public BodyStart bodyStart() {
+        return bodyStart;
+    }
+
     private @Nullable ByteBuf take(ByteBuf in, ByteBufAllocator allocator) throws MalformedBodyException {
+        inspect(in);
         ByteBuf part = body.take(in, allocator);
         if (body.minimumSize() > maxBytes) {
             if (part != null) {

@@ -10,9 +10,11 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelOutputShutdownEvent;
 import io.scrimplb.proxy.endpoint.EndpointState;
 import io.scrimplb.proxy.exchange.BoundConnections;
+import io.scrimplb.proxy.exchange.EndpointSearch;
 import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.OutgoingRequest;
+import io.scrimplb.proxy.http.BodyStart;
 import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.MessageBody;
 import io.scrimplb.proxy.http.MessageExcerpt;
@@ -29,6 +31,7 @@ import io.scrimplb.proxy.transport.UnreadInput;
 import io.scrimplb.proxy.upstream.ConnectionPools;
 import io.scrimplb.proxy.upstream.PendingConnection;
 import java.io.IOException;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -221,9 +224,11 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
 
     @Override
     public void send(OutgoingRequest request) {
-        distrusted = exchange != null && exchange.search().expectsPooling() && endpoint.sendsSurplus(h1.loop.now());
-        closing |= distrusted;
-        output.send(request, distrusted);
+        EndpointSearch search = Objects.requireNonNull(exchange).search();
+        distrusted = search.expectsPooling() && endpoint.sendsSurplus(h1.loop.now());
+        boolean addsClose = distrusted || (request.bodyStart() != BodyStart.HARMLESS && !search.headAsksToClose());
+        closing |= addsClose;
+        output.send(request, addsClose);
     }
 
     @Override
@@ -395,7 +400,7 @@ final class H1EndpointConnection extends ChannelInboundHandlerAdapter
             if (body.done() && exchange == current) {
                 if (announcesBody && channel != null) {
                     // This answers HEAD, and many applications send the body anyway, in a second write.
-                    UnreadInput.solicit(channel);
+                    closing |= !UnreadInput.solicit(channel);
                 }
                 responseEnded(current, in.isReadable());
             }

@@ -164,7 +164,7 @@ public final class HeaderField {
                 }
             }
         }
-        // X-Forwarded-Prefix, -Ssl and so on.
+        // X-Forwarded-Scheme, -Ssl and so on.
         if (first == 'x' && length > FORWARDED_FAMILY.length() && isAlike(b, offset, FORWARDED_FAMILY)) {
             return is(b, offset, FORWARDED_FAMILY) ? OTHER_FORWARDING : LOOK_ALIKE;
         }

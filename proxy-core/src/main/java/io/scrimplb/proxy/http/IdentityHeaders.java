@@ -99,7 +99,8 @@ public final class IdentityHeaders {
             "X-Forwarded-Path",
             "X-Replaced-Path",
             "X-Envoy-Original-Path",
-            // Gunicorn and WSGI middleware remove this prefix from the path.
+            // Gunicorn and the middleware of many frameworks take these for the first part of the path.
+            "X-Forwarded-Prefix",
             "SCRIPT_NAME",
             "X-Script-Name");
 

@@ -62,19 +62,22 @@ public final class UnreadInput {
     /**
      * Makes the peer send the input that it holds back. A server without {@code TCP_NODELAY} keeps a small write until its previous one is
      * acknowledged (RFC 9293, 3.7.4), and Linux delays that acknowledgement until the next request. The bytes would then always arrive just
-     * too late for {@link #isAbsent}. Costs a system call and a packet. Does nothing for a tunnel, or on other systems.
+     * too late for {@link #isAbsent}. Costs a system call and a packet.
+     *
+     * @return false if that is impossible, as for a tunnel or on other systems. The connection must then not be reused
      */
-    public static void solicit(Channel channel) {
+    public static boolean solicit(Channel channel) {
         try {
             if (channel instanceof EpollSocketChannel) {
-                channel.config().setOption(EpollChannelOption.TCP_QUICKACK, true);
-            } else if (channel instanceof IoUringSocketChannel) {
-                channel.config().setOption(IoUringChannelOption.TCP_QUICKACK, true);
-            } else if (channel instanceof NioSocketChannel) {
-                channel.config().setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_QUICKACK), true);
+                return channel.config().setOption(EpollChannelOption.TCP_QUICKACK, true);
             }
+            if (channel instanceof IoUringSocketChannel) {
+                return channel.config().setOption(IoUringChannelOption.TCP_QUICKACK, true);
+            }
+            return channel instanceof NioSocketChannel
+                    && channel.config().setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_QUICKACK), true);
         } catch (ChannelException justClosed) {
-            // A closed connection is not reused.
+            return false;
         }
     }
 

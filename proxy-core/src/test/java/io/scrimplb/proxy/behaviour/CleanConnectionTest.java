@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which connections to endpoints are reused after an application or a client has misbehaved. See also {@link SurplusFuzzTest}. */
 class CleanConnectionTest {
@@ -59,6 +60,11 @@ class CleanConnectionTest {
         "DELETE, Accept: */*",
         "OPTIONS, Accept: */*",
         "PURGE, Accept: */*",
+        "PROPFIND, Depth: 1",
+        "POST, Accept: */*",
+        "POST, TE: trailers",
+        "POST, Authorization: NTLM a",
+        "PUT, Expect: 100-continue",
         "GET, TE: trailers",
         "GET, Authorization: NTLM a"
     })
@@ -78,10 +84,37 @@ class CleanConnectionTest {
     void anUpgradeDoesNotKeepTheConnectionOpenForAnIgnoredBody() throws IOException {
         RawClient client = start();
 
-        sendWithBody(client, "GET", "Connection: Upgrade", "Upgrade: websocket");
+        for (String method : List.of("GET", "POST")) {
+            sendWithBody(client, method, "Connection: Upgrade", "Upgrade: websocket");
 
-        assertThat(client.response().text()).isEqualTo("/public");
-        assertNothingWasSmuggled();
+            assertThat(client.response().text()).isEqualTo("/public");
+            assertNothingWasSmuggled();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"", "G", "\r\n", "\r\n\tGET\t/", "VERSION-CONTROL /", "GET\u00a0/"})
+    void aBodyThatMayStillBecomeARequestEndsTheConnection(String start) throws IOException {
+        start().send("POST /public HTTP/1.1\r\nHost: a.test\r\nContent-Length: 100\r\n\r\n" + start)
+                .response();
+
+        assertThat(endpoint.requests().get(0).head().all("Connection")).containsExactly("close");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "POST, '{\"a\": 1}', false",
+        "POST, NAME=a, false",
+        "POST, --BOUNDARY a, false",
+        "PROPFIND, <?xml version, false",
+        "PUT, Dear Anna, false",
+        "POST, GET /admin, true"
+    })
+    void onlyABodyThatBeginsLikeARequestEndsTheConnection(String method, String body, boolean ends) throws IOException {
+        start().send(method + " / HTTP/1.1\r\nHost: a.test\r\nContent-Length: " + body.length() + "\r\n\r\n" + body)
+                .response();
+
+        assertThat(endpoint.requests().get(0).head().all("Connection")).isEqualTo(ends ? List.of("close") : List.of());
     }
 
     @Test

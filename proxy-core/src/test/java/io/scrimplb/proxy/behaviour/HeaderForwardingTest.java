@@ -60,6 +60,7 @@ class HeaderForwardingTest {
                 "SCRIPT_NAME: /forged",
                 "Script-Name: /forged",
                 "X-Script-Name: /forged",
+                "X-Forwarded-Prefix: /forged",
                 "Remote-User: forged again");
 
         assertThat(head.raw()).doesNotContain("forged").contains("x-before: 1\r\nremote-user-agent: 2\r\n");

@@ -7,10 +7,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.scrimplb.proxy.partners.CarelessEndpoint;
 import io.scrimplb.proxy.partners.RawClient;
 import java.io.IOException;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledOnOs;
-import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Surplus bytes that an application has written, but that its kernel has not sent yet. */
 class HeldBackSurplusTest {
@@ -20,9 +19,12 @@ class HeldBackSurplusTest {
     private final CarelessEndpoint endpoint = proxy.with(new CarelessEndpoint(null));
 
     /** As with {@code do_HEAD = do_GET} in Python. The kernel sends the body only when the proxy has acknowledged the head. */
-    @Test
-    @EnabledOnOs(OS.LINUX)
-    void aBodyForHeadIsNotHeldBackUntilTheNextRequest() throws IOException {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBodyForHeadIsNotHeldBackUntilTheNextRequest(boolean tunnel) throws IOException {
+        if (tunnel) {
+            proxy.throughTunnel();
+        }
         endpoint.useNaglesAlgorithm();
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         RawClient client = proxy.client();

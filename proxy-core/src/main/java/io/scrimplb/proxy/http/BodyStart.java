@@ -1,0 +1,53 @@
+package io.scrimplb.proxy.http;
+
+import io.netty.buffer.ByteBuf;
+
+/**
+ * What an HTTP/1.1 server makes of a request's body if the application does not read it. Simple servers, such as Python's {@code http.server},
+ * parse such a body as the next request, which has then passed no filter (RFC 9112, 9.3). They close the connection if it does not begin with
+ * a method, so only the first bytes matter.
+ */
+public enum BodyStart {
+    /** The first bytes have not arrived yet. */
+    UNKNOWN,
+
+    /** There is no body, or it cannot be a request. That includes chunked bodies, which begin with a number. */
+    HARMLESS,
+
+    /** It begins with a word in capital letters, or too little has arrived to rule that out. */
+    LIKE_A_REQUEST;
+
+    /** More than any method with some empty lines before it. */
+    private static final int INSPECTED_BYTES = 64;
+
+    /**
+     * Classifies a body without consuming it.
+     *
+     * @param in begins with the first byte of the body
+     * @param length the body's length in bytes; at least 1
+     */
+    public static BodyStart of(ByteBuf in, long length) {
+        if (!in.isReadable()) {
+            return UNKNOWN;
+        }
+        int at = in.readerIndex();
+        int end = at + (int) Math.min(Math.min(in.readableBytes(), INSPECTED_BYTES), length);
+        while (at < end && isBlank(in.getUnsignedByte(at))) {
+            at++;
+        }
+        int wordStart = at;
+        while (at < end && isInMethod(in.getUnsignedByte(at), at == wordStart)) {
+            at++;
+        }
+        return at == end || isBlank(in.getUnsignedByte(at)) ? LIKE_A_REQUEST : HARMLESS;
+    }
+
+    /** Python also splits a request line at the white space of ISO 8859-1. */
+    private static boolean isBlank(int c) {
+        return Character.isWhitespace(c) || c == 0x85 || c == 0xa0;
+    }
+
+    private static boolean isInMethod(int c, boolean first) {
+        return (c >= 'A' && c <= 'Z') || (!first && (c == '-' || c == '_'));
+    }
+}
