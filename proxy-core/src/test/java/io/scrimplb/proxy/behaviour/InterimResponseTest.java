@@ -41,7 +41,9 @@ class InterimResponseTest {
         assertThat(client.get("a.test", "/next").status())
                 .as("the connection goes on")
                 .isEqualTo(200);
-        assertThat(endpoint.connections()).isEqualTo(1);
+        assertThat(endpoint.connections())
+                .as("the head left before the body was known")
+                .isEqualTo(2);
     }
 
     @Test

@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class SurplusFuzzTest {
     private static final String VICTIM = "/victim";
-    private static final int ROUNDS = TestSize.of(30, 1_500);
+    private static final int ROUNDS = TestSize.of(36, 300);
 
     /** The sizes of reads, of TLS records, of frames and windows in tunnels, and of bodies and turns that are spliced. */
     private static final int[] BORDERS = {
@@ -52,6 +52,7 @@ class SurplusFuzzTest {
             new EndpointTlsSpec(List.of(TestAuthority.SHARED.certificate()), Optional.of("a.test"), false),
             ProxyProtocol.NONE);
 
+    /** Those with a body come first. */
     private enum Shape {
         LENGTH,
         CHUNKED,
@@ -69,12 +70,13 @@ class SurplusFuzzTest {
      * @param bound whether the client logs its connection in, so that it does not go through the pool
      */
     private record Round(Shape shape, int bytes, int together, boolean pipelined, boolean bound) {
-        static Round of(Random random) {
-            Shape shape = Shape.values()[random.nextBoolean() ? 0 : random.nextInt(Shape.values().length)];
-            boolean hasBody = shape == Shape.LENGTH || shape == Shape.CHUNKED;
-            int border = BORDERS[random.nextInt(hasBody ? BORDERS.length : BORDERS_OF_HEADS)];
+        /** The rounds take the borders in turn, and meet each of them exactly in every second pass. All else is random. */
+        static Round of(int number, Random random) {
+            int border = number % BORDERS.length;
+            int shapes = border < BORDERS_OF_HEADS ? Shape.values().length : Shape.CHUNKED.ordinal() + 1;
+            Shape shape = Shape.values()[random.nextInt(3) == 0 ? 0 : random.nextInt(shapes)];
             int together = new int[] {0, 1, FORGED.length(), FORGED.length()}[random.nextInt(4)];
-            int bytes = border + (random.nextBoolean() ? 0 : random.nextInt(-2, 3));
+            int bytes = BORDERS[border] + (number / BORDERS.length % 2 == 0 ? 0 : random.nextInt(-2, 3));
             return new Round(shape, bytes, together, random.nextBoolean(), random.nextInt(5) == 0);
         }
 
@@ -157,7 +159,7 @@ class SurplusFuzzTest {
         Random random = new Random(seed * 100 + variant);
         for (int number = 1; number <= ROUNDS; number++) {
             proxy.swap(spec(number));
-            play(Round.of(random), number);
+            play(Round.of(number, random), number);
         }
     }
 

@@ -143,11 +143,16 @@ class ContentLengthTest {
                                 Wire.getArrived("Content-Length: 5", "Connection: close") + "hello")
                         .notReused(),
                 Case.passes(
-                        "a body that looks like a request",
-                        "CL.0, Kettle 2022",
-                        Wire.post("Content-Length: " + Wire.SMUGGLED.length()) + Wire.SMUGGLED,
-                        Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: " + Wire.SMUGGLED.length())
-                                + Wire.SMUGGLED),
+                                "a body that looks like a request",
+                                "CL.0, Kettle 2022",
+                                Wire.post("Content-Length: " + Wire.SMUGGLED.length()) + Wire.SMUGGLED,
+                                Wire.arrived(
+                                                "POST / HTTP/1.1",
+                                                "Connection: close",
+                                                "Host: a.test",
+                                                "Content-Length: " + Wire.SMUGGLED.length())
+                                        + Wire.SMUGGLED)
+                        .notReused(),
                 Case.passes(
                                 "OPTIONS with a body that looks like a request",
                                 "CL.0, Kettle 2022",

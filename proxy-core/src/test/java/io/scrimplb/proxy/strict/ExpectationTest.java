@@ -12,7 +12,11 @@ class ExpectationTest {
 
     private static final String BODY = "Content-Length: 5";
     private static final String CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n";
-    private static final String ARRIVED = Wire.arrived("POST / HTTP/1.1", "Host: a.test", BODY, "Expect: 100-continue");
+
+    /** The head leaves before the body is known, which might look like a request. */
+    private static final String ARRIVED =
+            Wire.arrived("POST / HTTP/1.1", "Connection: close", "Host: a.test", BODY, "Expect: 100-continue");
+
     private static final ErrorReply UNKNOWN =
             new ErrorReply("417 Expectation Failed", "bad-request", "the Expect header has an unknown value", "close");
 
@@ -29,7 +33,8 @@ class ExpectationTest {
         return Case.passes(name, source, "", ARRIVED + "hello")
                 .sends(Wire.post(lines), "hello")
                 .script(new Script(CONTINUE, Wire.OK, Script.Ending.KEEP))
-                .seen(CONTINUE + Wire.OK);
+                .seen(CONTINUE + Wire.OK)
+                .notReused();
     }
 
     /** The endpoint sends its final response before it has the body. */
@@ -57,8 +62,13 @@ class ExpectationTest {
                         "Expect: 100-continue",
                         "Expect: 100-continue",
                         BODY),
-                expecting("a body that does not wait", "RFC 9110 10.1.1")
-                        .sends(Wire.post("Expect: 100-continue", BODY) + "hello"),
+                Case.passes(
+                                "a body that does not wait",
+                                "RFC 9110 10.1.1",
+                                Wire.post("Expect: 100-continue", BODY) + "hello",
+                                Wire.arrived("POST / HTTP/1.1", "Host: a.test", BODY, "Expect: 100-continue") + "hello")
+                        .script(new Script(CONTINUE, Wire.OK, Script.Ending.KEEP))
+                        .seen(CONTINUE + Wire.OK),
                 expecting("an endpoint that does not say continue", "RFC 9110 10.1.1", "Expect: 100-continue", BODY)
                         .script(Script.OK)
                         .seen(Wire.OK),

@@ -43,7 +43,7 @@ class UpgradeRequestTest {
                 .script(Script.answerAndClose(SWITCHED + "frames"))
                 .seenThenClosed(SWITCHED + "frames")
                 .arrived(Wire.arrived(
-                                "POST / HTTP/1.1", "Host: a.test", framing, "Connection: Upgrade", "Upgrade: websocket")
+                                "POST / HTTP/1.1", "Connection: close", "Host: a.test", framing, "Connection: Upgrade", "Upgrade: websocket")
                         + body)
                 .notReused();
     }
@@ -117,6 +117,7 @@ class UpgradeRequestTest {
                         .seenThenClosed(ErrorReply.badResponse().closing().text())
                         .arrived(Wire.arrived(
                                         "POST / HTTP/1.1",
+                                        "Connection: close",
                                         "Host: a.test",
                                         "Content-Length: 100",
                                         "Connection: Upgrade",
