@@ -55,8 +55,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Directories and Unix sockets, on a backend and on a load balancer. */
 class FilesIT {
 
-    /** Each keeps up to 180 KB in the load balancer's sockets, of which 128m allows 56 MB. */
-    private static final int SLOW_DOWNLOADS = 250;
+    private static final int SLOW_DOWNLOADS = 1_000;
 
     @RegisterExtension
     final Rig rig = new Rig();
@@ -148,7 +147,7 @@ class FilesIT {
 
     @Test
     @Tag(Part.FLOODS)
-    void aLoadBalancerServesItsOwnFilesToManyPausedClientsWithin128m() throws Exception {
+    void aLoadBalancerServesItsOwnFilesToAThousandSlowClientsWithin128m() throws Exception {
         int size = 4 << 20;
         files.write("big.png", "x".repeat(size));
         Path socket = answerAt(directory.resolve("api.sock"));
@@ -189,6 +188,9 @@ class FilesIT {
         balancer.process().signal("USR1");
         Waiting.routed(port, "site.test", "docs");
 
+        Waiting.until(
+                "the budget has counted their sockets",
+                () -> StalledClientsIT.metric(balancer, "scrimp_memory_budget_used_ratio ") > 0.75);
         for (Download download : downloads.subList(0, 10)) {
             download.channel.config().setAutoRead(true);
             Waiting.until("a download is complete", () -> download.bytes.get() > size);
@@ -222,7 +224,7 @@ class FilesIT {
             clients.handler(download)
                     .connect(
                             new InetSocketAddress(InetAddress.getLoopbackAddress(), port),
-                            new InetSocketAddress("127.0.1." + (1 + i), 0))
+                            new InetSocketAddress("127.0." + (1 + i / 250) + "." + (1 + i % 250), 0))
                     .sync();
             assertThat(download.beginning)
                     .as("download %d", i)

@@ -26,11 +26,11 @@ class ZeroWindowIT {
     private static final long MAX_KERNEL_BYTES = 16_000_000;
     private static final int LARGE = 40 << 20;
 
-    /** The sockets are measured when the attack has lasted this long, and the other client has made so many requests. */
-    private static final long ATTACK_NANOS = TimeUnit.SECONDS.toNanos(2);
+    /** The sockets are measured from the start, until the attack has lasted this long and the other client has made so many requests. */
+    private static final long ATTACK_NANOS = TimeUnit.SECONDS.toNanos(4);
 
     private static final int REQUESTS = 200;
-    private static final int SAMPLES = 20;
+    private static final int REQUESTS_PER_SAMPLE = 10;
 
     /** The memory of the receive queue and of the send queue. */
     private static final Pattern QUEUES = Pattern.compile("skmem:\\(r(\\d+),.*?,w(\\d+),");
@@ -67,15 +67,14 @@ class ZeroWindowIT {
             Socket attacker = rig.closing(new Socket(loopback, port, InetAddress.getByName("127.0.0.2"), 0));
             attacker.getOutputStream().write(Flood.largeResponsesWithoutWindow(requests));
         }
-        for (long begin = System.nanoTime(); asked < REQUESTS || System.nanoTime() - begin < ATTACK_NANOS; ) {
-            ask(port);
-        }
         long ofProxy = 0;
         long ofApplication = 0;
-        for (int i = 0; i < SAMPLES; i++) {
-            ask(port);
+        for (long begin = System.nanoTime(); asked < REQUESTS || System.nanoTime() - begin < ATTACK_NANOS; ) {
             ofProxy = Math.max(ofProxy, queuedBytes("sport = :" + port + " or dport = :" + origin.port()));
             ofApplication = Math.max(ofApplication, queuedBytes("sport = :" + origin.port()));
+            for (int i = 0; i < REQUESTS_PER_SAMPLE; i++) {
+                ask(port);
+            }
         }
 
         Figures.tell(

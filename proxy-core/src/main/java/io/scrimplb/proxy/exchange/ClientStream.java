@@ -43,6 +43,11 @@ public interface ClientStream {
         connection.close();
     }
 
+    /** The pacer of the client's connection; null if its requests always start at once. */
+    default @Nullable RequestPacer pacer() {
+        return null;
+    }
+
     /** Asks the client to send further requests on another connection, if this one carries several at a time. */
     default void refuseNewStreams() {}
 

@@ -43,6 +43,7 @@ public final class Exchange {
     private final RequestFacts facts = new RequestFacts();
     private final OutgoingRequest request = new OutgoingRequest();
     private final ExchangeProgress progress = new ExchangeProgress();
+    private final RequestPacer.Ticket ticket = new RequestPacer.Ticket();
     private final ExchangeRecord accounting;
     private final EndpointSearch search;
     private final ResponseRelay response;
@@ -53,7 +54,7 @@ public final class Exchange {
     /** Whether to believe the request's forwarding headers. */
     private boolean trusted;
 
-    /** Set while the request waits for a filter or for valid routes. */
+    /** Set while the request waits for a filter, for valid routes or for the {@link RequestPacer}. */
     private @Nullable HeldRequest held;
 
     /** Whether the search for an endpoint waits for the start of the body, which decides whether the connection can be reused. */
@@ -92,10 +93,13 @@ public final class Exchange {
         facts.take(head, resources.requestIds());
         progress.begin(now());
         accounting.begin(from, head, facts, startNanos, proxies());
-        resources
-                .filterRunner()
-                .of(this, from, snapshot(), head, facts, trusted)
-                .begin(in);
+        boolean mayStart = ticket.begin(from);
+        FilterRunner runner = resources.filterRunner().of(this, from, snapshot(), head, facts, trusted);
+        if (mayStart) {
+            runner.begin(in);
+        } else {
+            ticket.enqueue(runner.postpone());
+        }
     }
 
     /** Starts with a request of a filter, which has no body and needs no route. Its forwarding headers count. */
@@ -267,6 +271,7 @@ public final class Exchange {
         progress.advanced(now());
         EndpointStream from = endpoint;
         if (from != null) {
+            ticket.responseMoves();
             from.setReading(true);
         }
     }
@@ -280,7 +285,10 @@ public final class Exchange {
     /** Checks the deadlines. Called at every sweep of the event loop. */
     public void sweep(long nowNanos) {
         accounting.lasts();
-        if (held != null && held.awaitsRoutes() && !resources.context().routesExpired(nowNanos)) {
+        if (held != null
+                && held.awaitsRoutes()
+                && !ticket.isQueued()
+                && !resources.context().routesExpired(nowNanos)) {
             held.resume(passing -> null);
         }
         if (awaitsBody && nowNanos - awaitsBodySinceNanos > BODY_START_NANOS) {
@@ -471,6 +479,7 @@ public final class Exchange {
     /** Counts and logs the exchange, and makes it free for another request. */
     void end(@Nullable ErrorCause cause) {
         awaitsBody = false;
+        ticket.end(cause == null);
         request.drop();
         accounting.end(cause, search.attempt().retries());
         search.attempt().end(Outcome.of(cause));
@@ -508,6 +517,10 @@ public final class Exchange {
     /** The proxies whose forwarding headers count for this request. */
     private TrustedNetworks proxies() {
         return trusted ? snapshot().trusted(client().listener()) : TrustedNetworks.NONE;
+    }
+
+    RequestPacer.Ticket ticket() {
+        return ticket;
     }
 
     @Nullable

@@ -105,6 +105,13 @@ final class FilterRunner extends ParsedRequest {
         go(held == null && mayBegin(), in);
     }
 
+    /** Lets a new request wait in place of {@link #begin}, which follows when the request is resumed. */
+    HeldRequest postpone() {
+        HeldRequest waiting = suspend(() -> {});
+        go(false, Unpooled.EMPTY_BUFFER);
+        return waiting;
+    }
+
     /** Every request of a client passes here before any filter, condition or balancing policy reads its headers. */
     private void removeIdentity() {
         ProxyTrust trust = snapshot().trust();

@@ -55,7 +55,7 @@ final class HeldRequest implements SuspendedRequest {
         });
     }
 
-    /** Whether it came while the routes had expired, and has not reached a filter yet. */
+    /** Whether it has not reached a filter yet, because the routes had expired or the {@link RequestPacer} held it back. */
     boolean awaitsRoutes() {
         return chain == null;
     }

@@ -107,6 +107,7 @@ public final class ResponseRelay {
      * @param last whether the response ends with it, trailer included
      */
     public void body(ByteBuf part, boolean last) {
+        exchange.ticket().received(part.readableBytes());
         ResponsePipeline stages = facts.stages;
         if (stages != null && stages.transforms()) {
             transform(stages, part, Step.CONTINUE);
@@ -156,6 +157,9 @@ public final class ResponseRelay {
         EndpointStream from = exchange.endpoint();
         if (from != null && !exchange.client().isWritable()) {
             from.setReading(false);
+            if (from.ownChannel() != null) {
+                exchange.ticket().responseWaits();
+            }
         }
     }
 
@@ -209,6 +213,7 @@ public final class ResponseRelay {
         search.attempt().openEnded(true);
         request.drop();
         exchange.forgetEndpoint();
+        exchange.ticket().end(false);
         ClientStream from = exchange.client();
         UpgradedExchange upgrade = new UpgradedExchange(from, search.attempt(), accounting);
         from.upgraded(head, upgrade, connection, afterHead, exchange.deadlines().tunnelIdle());

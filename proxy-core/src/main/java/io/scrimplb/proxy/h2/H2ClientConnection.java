@@ -7,6 +7,7 @@ import io.netty.handler.codec.http2.Http2Error;
 import io.netty.handler.codec.http2.Http2Exception;
 import io.netty.handler.codec.http2.Http2Stream;
 import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.exchange.RequestPacer;
 import io.scrimplb.proxy.routing.ListenerHandle;
 import io.scrimplb.proxy.routing.Snapshot;
 import io.scrimplb.proxy.tls.TlsSession;
@@ -38,6 +39,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     private final GracefulShutdown shutdown = new GracefulShutdown();
     private final GoAwayTiming timing = new GoAwayTiming();
     private @Nullable ClientPeer peer;
+    private @Nullable RequestPacer pacer;
     private boolean settingsReceived;
 
     /**
@@ -109,6 +111,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
     private void begin() throws Http2Exception {
         deadlines.begin(h2().loop().tick());
         client = ClientAddresses.clientKey(context().channel());
+        pacer = RequestPacer.of(h2().loop(), context().channel());
         start(true).open(H2Limits.settings(snapshot().limits()), H2Limits.CONNECTION_WINDOW_BYTES);
     }
 
@@ -348,6 +351,11 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         return tls != null;
     }
 
+    @Nullable
+    RequestPacer pacer() {
+        return pacer;
+    }
+
     ClientPeer peer() {
         ClientPeer known = peer;
         if (known == null) {
@@ -495,6 +503,9 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
         // Other connections may have freed memory.
         updateReading(context().channel());
         Snapshot.Deadlines allowed = snapshot().deadlines();
+        if (pacer != null) {
+            pacer.sweep(nowNanos);
+        }
         streams().each(stream -> stream.sweep(nowNanos));
         if (!isOpen()) {
             return;

@@ -13,6 +13,7 @@ import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeResources;
 import io.scrimplb.proxy.exchange.RequestFacts;
+import io.scrimplb.proxy.exchange.RequestPacer;
 import io.scrimplb.proxy.exchange.UpgradedExchange;
 import io.scrimplb.proxy.http.LocalReply;
 import io.scrimplb.proxy.http.MessageBody;
@@ -439,6 +440,11 @@ final class H2ClientStream implements ClientStream, H2Stream {
     @Override
     public ListenerHandle listener() {
         return connection.listener();
+    }
+
+    @Override
+    public @Nullable RequestPacer pacer() {
+        return connection.pacer();
     }
 
     @Override

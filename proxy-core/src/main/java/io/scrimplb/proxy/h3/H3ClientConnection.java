@@ -21,6 +21,7 @@ import io.netty.handler.codec.quic.QuicStreamChannel;
 import io.netty.handler.codec.quic.QuicStreamType;
 import io.netty.util.ReferenceCountUtil;
 import io.scrimplb.proxy.exchange.ClientPeer;
+import io.scrimplb.proxy.exchange.RequestPacer;
 import io.scrimplb.proxy.h2.GoAwayTiming;
 import io.scrimplb.proxy.h2.H2Limits;
 import io.scrimplb.proxy.h2.H2Resources;
@@ -43,6 +44,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -104,6 +106,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
     private final GoAwayTiming timing = new GoAwayTiming();
     private final List<H3ClientStream> streams = new ArrayList<>();
 
+    private @Nullable RequestPacer pacer;
     private boolean established;
     private boolean closed;
     private int unidirectional;
@@ -168,6 +171,7 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
             closeSoon(Http3ErrorCode.H3_REQUEST_REJECTED);
             return;
         }
+        pacer = RequestPacer.of(loop, channel);
         LimitSpec limits = context().snapshot().limits();
         long headBytes = (long) HEAD_FACTOR * limits.headerBytes() + (long) FIELD_BYTES * limits.headerCount();
         var settings = new DefaultHttp3SettingsFrame(new Http3Settings().maxFieldSectionSize(headBytes));
@@ -247,6 +251,11 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
         return port.listener();
     }
 
+    @Nullable
+    RequestPacer pacer() {
+        return pacer;
+    }
+
     ClientPeer peer() {
         return peer;
     }
@@ -322,6 +331,9 @@ final class H3ClientConnection extends SweepableHandler implements NativeMemoryG
                 abort();
             }
             return;
+        }
+        if (pacer != null) {
+            pacer.sweep(nowNanos);
         }
         eachStream(stream -> stream.sweep(nowNanos));
         updateProgress();

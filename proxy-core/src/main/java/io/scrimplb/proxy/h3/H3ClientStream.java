@@ -24,6 +24,7 @@ import io.scrimplb.proxy.exchange.EndpointStream;
 import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.exchange.ExchangeRecord;
 import io.scrimplb.proxy.exchange.RequestFacts;
+import io.scrimplb.proxy.exchange.RequestPacer;
 import io.scrimplb.proxy.exchange.UpgradedExchange;
 import io.scrimplb.proxy.h2.AbandonedStreams;
 import io.scrimplb.proxy.h2.BodyDiscarder;
@@ -445,6 +446,11 @@ final class H3ClientStream extends ChannelInboundHandlerAdapter implements Clien
     @Override
     public ListenerHandle listener() {
         return connection.listener();
+    }
+
+    @Override
+    public @Nullable RequestPacer pacer() {
+        return connection.pacer();
     }
 
     @Override

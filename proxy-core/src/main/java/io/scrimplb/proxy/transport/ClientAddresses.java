@@ -95,7 +95,7 @@ public record ClientAddresses(
     }
 
     /** Whether the channel was {@linkplain #markShared marked}, and no PROXY header has named a single client since. */
-    static boolean isShared(Channel channel) {
+    public static boolean isShared(Channel channel) {
         return channel.hasAttr(SHARED) && channel.attr(SHARED).get();
     }
 

@@ -34,7 +34,7 @@ final class KernelBacklog {
 
     /**
      * A connection has stopped reading if it has taken less than {@link #READING_BYTES} for each waiting response in this time. That is long
-     * enough for a gap in a mobile network. A browser with 100 large responses needs 330 kbit/s.
+     * enough for a gap in a mobile network.
      */
     private static final long STOPPED_NANOS = TimeUnit.SECONDS.toNanos(5);
 

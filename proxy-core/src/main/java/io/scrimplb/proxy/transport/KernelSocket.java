@@ -20,6 +20,9 @@ final class KernelSocket {
      */
     private static final int MAX_UNSENT_BYTES = 64 * 1024;
 
+    /** Replaces {@link #MAX_UNSENT_BYTES} for new clients while memory is scarce, at the cost of more system calls. */
+    private static final int SCARCE_UNSENT_BYTES = 4 * 1024;
+
     /**
      * Linux sizes a send buffer by the segment size, which is 64 KB on loopback. With smaller segments, a local application whose response is
      * not read holds 0.6 MB instead of 4 MB. The kernel still passes many segments at once.
@@ -60,6 +63,11 @@ final class KernelSocket {
     /** Applies {@link #MAX_UNSENT_BYTES}. A listening socket passes it on to its connections. */
     static void limitUnsent(Channel channel) {
         set(channel, TCP_NOTSENT_LOWAT, MAX_UNSENT_BYTES);
+    }
+
+    /** Applies {@link #SCARCE_UNSENT_BYTES}. */
+    static void minimiseUnsent(Channel channel) {
+        set(channel, TCP_NOTSENT_LOWAT, SCARCE_UNSENT_BYTES);
     }
 
     /** Applies {@link #LOOPBACK_SEGMENT_BYTES} to a socket that has not connected yet. */

@@ -3,8 +3,11 @@ package io.scrimplb.proxy.transport;
 import io.netty.util.internal.PlatformDependent;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.Stream;
 
 /**
  * The memory that the connections of a proxy may hold, and what they hold now. All other limits on their memory are derived from it.
@@ -22,8 +25,7 @@ public final class MemoryBudget {
     }
 
     /**
-     * What one client may keep stuck in the kernel, however much of the budget is free. It is enough for ten paused downloads, or for 190
-     * responses that wait for their turn on a slow line.
+     * What one client may keep stuck in the kernel, however much of the budget is free. It is enough for ten paused downloads.
      */
     public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
@@ -33,26 +35,32 @@ public final class MemoryBudget {
     /** Heap of a process without connections and routes, with the rest of the program and some margin. */
     private static final long IDLE_HEAP_BYTES = 14L << 20;
 
+    /** There are 2 to this power counters of {@link #pacedRequests}. */
+    private static final int COUNTER_BITS = 10;
+
     private final long heapBytes;
     private final long bufferBytes;
     private final long kernelBytes;
     private final AtomicLong[] used = {new AtomicLong(), new AtomicLong(), new AtomicLong()};
     private final LongAdder evicted = new LongAdder();
     private final List<MemoryLedger> ledgers = new CopyOnWriteArrayList<>();
+    private final AtomicInteger[] pacedRequests =
+            Stream.generate(AtomicInteger::new).limit(1 << COUNTER_BITS).toArray(AtomicInteger[]::new);
+    private final long hashFactor = ThreadLocalRandom.current().nextLong() | 1;
     private final int loops;
     private volatile long reservedHeapBytes;
     private volatile long banBytes;
 
     /**
      * The budget of this JVM. Five eighths of the direct memory may wait. The rest is for data on its way, and for the pools of {@link
-     * TightAllocator}. The kernel may hold as much again as the heap and the direct memory.
+     * TightAllocator}. The kernel may hold one and a half times as much as the heap and the direct memory together.
      */
     public MemoryBudget(int loops) {
         this(
                 loops,
                 usableHeap(Runtime.getRuntime().maxMemory()),
                 DIRECT_BYTES / 8 * 5,
-                Runtime.getRuntime().maxMemory() + DIRECT_BYTES);
+                (Runtime.getRuntime().maxMemory() + DIRECT_BYTES) / 2 * 3);
     }
 
     MemoryBudget(int loops, long heapBytes, long bufferBytes, long kernelBytes) {
@@ -121,6 +129,14 @@ public final class MemoryBudget {
     /** An equal part of the limit for each event loop. A loop may hold more while others hold less. */
     public long share(Area area) {
         return limit(area) / loops;
+    }
+
+    /**
+     * The number of a {@linkplain ClientAddresses#clientKey client's} requests that may pin a response in the kernel, on all loops. The caller
+     * keeps it up to date. The counters take a fixed amount of memory, so a client may by chance share one with another client.
+     */
+    public AtomicInteger pacedRequests(long client) {
+        return pacedRequests[(int) (client * hashFactor >>> (Long.SIZE - COUNTER_BITS))];
     }
 
     /** Returns what is used afterwards. */

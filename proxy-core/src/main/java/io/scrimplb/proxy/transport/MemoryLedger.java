@@ -162,6 +162,11 @@ public final class MemoryLedger {
         return !scarce && throttled.isEmpty();
     }
 
+    /** Whether many clients are slow, so that each further one should hold little. */
+    boolean isScarce() {
+        return scarce;
+    }
+
     ClientShares shares() {
         return shares;
     }
@@ -335,6 +340,7 @@ public final class MemoryLedger {
             charge(Footprint.SOCKET);
             if (scarce && ctx.channel().parent() != null) {
                 ctx.channel().config().setWriteBufferWaterMark(SCARCE_WATER_MARK);
+                KernelSocket.minimiseUnsent(ctx.channel());
             }
         }
 

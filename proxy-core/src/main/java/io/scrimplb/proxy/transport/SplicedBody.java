@@ -24,6 +24,9 @@ public record SplicedBody(int sent, ByteBuf rest) {
     /** The most that is left for a slow client. It could hold as much after ordinary reads. */
     private static final int PIECE_BYTES = EventLoops.WATER_MARK.high();
 
+    /** The same while memory is not scarce, and after the client has taken a whole piece. It saves most of the system calls. */
+    private static final int LARGE_PIECE_BYTES = 128 * 1024;
+
     private static final SplicedBody NOTHING = new SplicedBody(0, Unpooled.EMPTY_BUFFER);
 
     /** Whether to try it, after a read of so many bytes. After a short read, the source has no more at the moment. */
@@ -53,7 +56,8 @@ public record SplicedBody(int sent, ByteBuf rest) {
             int limit = (int) Math.min(remaining - 1, TURN_BYTES);
             int taken = 0;
             while (taken < limit && pipe.queued() == 0) {
-                int filled = fill(pipe, source, Math.min(limit - taken, PIECE_BYTES));
+                int piece = taken == 0 || loop.memory().isScarce() ? PIECE_BYTES : LARGE_PIECE_BYTES;
+                int filled = fill(pipe, source, Math.min(limit - taken, piece));
                 if (filled == 0) {
                     break;
                 }

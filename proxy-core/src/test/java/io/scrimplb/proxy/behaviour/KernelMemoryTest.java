@@ -24,6 +24,7 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -48,10 +49,14 @@ class KernelMemoryTest {
 
     private HttpEndpoint endpoint;
 
+    /** Holds the responses until so many requests have arrived. To the proxy they look like long polls, which it does not hold back. */
+    private volatile CountDownLatch together = new CountDownLatch(0);
+
     @BeforeEach
     void serve() {
         Assumptions.assumeTrue(Epoll.isAvailable(), "only Linux tells what a socket holds");
         endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> {
+            awaitOtherRequests();
             boolean upgrades = exchange.target().equals("/socket");
             int size = upgrades ? LARGE : Integer.parseInt(exchange.target().substring(1));
             exchange.raw(
@@ -60,6 +65,15 @@ class KernelMemoryTest {
                             : "HTTP/1.1 200 OK\r\nContent-Length: " + size + "\r\n\r\n");
             write(exchange.out(), size);
         }));
+    }
+
+    private void awaitOtherRequests() throws IOException {
+        together.countDown();
+        try {
+            together.await();
+        } catch (InterruptedException e) {
+            throw new IOException(e);
+        }
     }
 
     static String switchingProtocols(EndpointExchange exchange) throws IOException {
@@ -88,11 +102,23 @@ class KernelMemoryTest {
     }
 
     private H2Client withoutWindow(int requests) {
-        H2Client client = proxy.with(H2Client.connect(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, 0))
+        return withWindow(0, requests, LARGE);
+    }
+
+    /** Gets so many responses under way at once, and takes one byte of each. */
+    private void stall(int connections, int requests) {
+        together = new CountDownLatch(connections * requests);
+        for (int i = 0; i < connections; i++) {
+            withWindow(1, requests, LARGE);
+        }
+    }
+
+    private H2Client withWindow(int window, int requests, int size) {
+        H2Client client = proxy.with(H2Client.connect(proxy.web(), H2Frame.INITIAL_WINDOW_SIZE, window))
                 .keepingWindows();
         try {
             for (int i = 0; i < requests; i++) {
-                client.get("a.test", "/" + LARGE);
+                client.get("a.test", "/" + size);
             }
         } catch (IOException evicted) {
             // The proxy need not wait for the last request.
@@ -108,12 +134,42 @@ class KernelMemoryTest {
         await().until(() -> budget().evicted() > 0 && endpoint.open() <= connections);
     }
 
+    private static void readData(H2Client client, long bytes) throws IOException {
+        for (long read = 0; read < bytes; ) {
+            H2Frame frame = client.next();
+            assertThat(frame.type()).isNotIn(H2Frame.RST_STREAM, H2Frame.GOAWAY);
+            read += frame.is(H2Frame.DATA) ? frame.payload().length : 0;
+        }
+    }
+
+    @Test
+    void requestsWaitUntilTheClientTakesItsResponses() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        int size = 200_000;
+        H2Client client = withWindow(0, 64, size);
+
+        await().until(() -> budget().used(Area.KERNEL) > 0 || budget().evicted() > 0);
+
+        assertThat(endpoint.requests()).isLessThan(WITHIN_SHARE);
+        readData(withWindow(100, 30, 5), 30 * 5);
+        client.send(H2Frame.windowUpdate(0, 1 << 30)).send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, size));
+        readData(client, 64L * size);
+    }
+
+    @Test
+    void aHundredLongPollsAreUnderWayAtOnce() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        together = new CountDownLatch(100);
+
+        readData(withWindow(100, 100, 5), 100 * 5);
+    }
+
     @EveryTransport
-    void aClientWithoutAWindowLosesItsResponsesAndAnotherIsServed(Transport transport) throws IOException {
+    void aClientThatStallsLosesItsResponsesAndAnotherIsServed(Transport transport) throws IOException {
         proxy.on(transport).start(SpecBuilder.webTo(endpoint.address()));
         RawClient honest = proxy.client();
 
-        withoutWindow(64);
+        stall(1, 64);
 
         awaitCutDownTo(0);
         assertThat(honest.get("a.test", "/5").status()).isEqualTo(200);
@@ -124,9 +180,7 @@ class KernelMemoryTest {
     void theShareCoversAllConnectionsOfAClient() {
         proxy.start(SpecBuilder.webTo(endpoint.address()));
 
-        for (int i = 0; i < 6; i++) {
-            withoutWindow(5);
-        }
+        stall(6, 5);
 
         await().until(() -> endpoint.requests() > WITHIN_SHARE);
         awaitCutDownTo(WITHIN_SHARE);
@@ -136,7 +190,7 @@ class KernelMemoryTest {
     void theShareCoversApplicationsBehindATunnel() {
         proxy.throughTunnel().start(SpecBuilder.webTo(endpoint.address()));
 
-        withoutWindow(64);
+        stall(1, 64);
 
         awaitCutDownTo(0);
     }
@@ -214,6 +268,7 @@ class KernelMemoryTest {
         proxy.overHttp3();
         proxy.start(SpecBuilder.webTo(endpoint.address()));
         QuicPeer client = proxy.with(new QuicPeer(proxy.address(SpecBuilder.WEB + "/http3"), "localhost"));
+        together = new CountDownLatch(40);
 
         for (int i = 0; i < 40; i++) {
             client.get("a.test", "/" + LARGE).stream().config().setAutoRead(false);
@@ -239,7 +294,8 @@ class KernelMemoryTest {
         H2Client client = proxy.with(H2Client.silent(proxy.web(), 0))
                 .raw("PROXY TCP4 192.0.2.1 127.0.0.1 1234 80\r\n".getBytes(US_ASCII))
                 .preface()
-                .send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, 0));
+                .send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, 1));
+        together = new CountDownLatch(WITHIN_SHARE + 1);
 
         for (int i = 0; i <= WITHIN_SHARE; i++) {
             client.get("a.test", "/" + LARGE);
@@ -291,13 +347,9 @@ class KernelMemoryTest {
             browser.get("a.test", "/" + size);
         }
 
-        await().until(() -> budget().used(Area.KERNEL) > 4 << 20);
+        await().until(() -> budget().used(Area.KERNEL) > 0);
 
-        for (long read = 0; read < 100L * size; ) {
-            H2Frame frame = browser.next();
-            assertThat(frame.type()).isNotIn(H2Frame.RST_STREAM, H2Frame.GOAWAY);
-            read += frame.is(H2Frame.DATA) ? frame.payload().length : 0;
-        }
+        readData(browser, 100L * size);
         assertThat(budget().evicted()).isZero();
     }
 }

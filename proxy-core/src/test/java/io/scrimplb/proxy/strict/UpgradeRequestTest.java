@@ -43,7 +43,12 @@ class UpgradeRequestTest {
                 .script(Script.answerAndClose(SWITCHED + "frames"))
                 .seenThenClosed(SWITCHED + "frames")
                 .arrived(Wire.arrived(
-                                "POST / HTTP/1.1", "Connection: close", "Host: a.test", framing, "Connection: Upgrade", "Upgrade: websocket")
+                                "POST / HTTP/1.1",
+                                "Connection: close",
+                                "Host: a.test",
+                                framing,
+                                "Connection: Upgrade",
+                                "Upgrade: websocket")
                         + body)
                 .notReused();
     }

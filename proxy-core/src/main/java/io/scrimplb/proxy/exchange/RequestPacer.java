@@ -1,0 +1,244 @@
+package io.scrimplb.proxy.exchange;
+
+import io.netty.channel.Channel;
+import io.scrimplb.proxy.transport.ClientAddresses;
+import io.scrimplb.proxy.transport.Loop;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Holds back the requests of an HTTP/2 or HTTP/3 connection while its client does not take the responses that it already has. Each such
+ * response pins about 0.6 MB, mostly in the application's socket, and one packet can ask for a hundred of them.
+ *
+ * <p>A request counts for its client while its response waits for the client. It also counts for a moment after its start, because nobody
+ * knows yet how large the response is. After that moment, long polls and quiet streams count for nothing. A connection that is taking its
+ * responses earns credit for requests that do not count at their start, so the pacing does not limit its rate.
+ *
+ * <p>Runs on the connection's event loop. Times are {@link System#nanoTime()}.
+ */
+public final class RequestPacer {
+    /** Requests that may count for one client. Addresses are shared, so a connection that takes data may always have one. */
+    private static final int SHARE = 12;
+
+    /** The limit for a request that comes alone, so that a click need not wait for a gallery. */
+    private static final int SHARE_WITH_RESERVE = 16;
+
+    /** How long a request counts after its start, and after the client has made room for more of its response. */
+    private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+
+    /**
+     * How long a request counts after its start if the client cannot take any data. A connection on which nothing has moved for so long gets
+     * the reserve too, because its client may be waiting for further heads before it reads a body.
+     */
+    private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+    /** A part of a response with this size shows that the response is a bulk transfer, which may stall at any time. */
+    private static final int BULK_BYTES = 8 * 1024;
+
+    /** How long a request goes on counting after such a part. */
+    private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** Credit for each response that did not have to wait. With two, the rate can double in each round trip. Lapses at each sweep. */
+    private static final int CREDIT_PER_RESPONSE = 2;
+
+    private final Loop loop;
+    private final AtomicInteger ofClient;
+    private final List<Ticket> counted = new ArrayList<>();
+    private final ArrayDeque<Ticket> queue = new ArrayDeque<>(0);
+    private int credit;
+    private long movedNanos;
+    private boolean timerSet;
+
+    private RequestPacer(Loop loop, AtomicInteger ofClient) {
+        this.loop = loop;
+        this.ofClient = ofClient;
+    }
+
+    /** Returns the pacer for a client's connection, or null if its peer brings many clients, as a trusted proxy does. */
+    public static @Nullable RequestPacer of(Loop loop, Channel connection) {
+        return ClientAddresses.isShared(connection)
+                ? null
+                : new RequestPacer(loop, loop.memory().budget().pacedRequests(ClientAddresses.clientKey(connection)));
+    }
+
+    /** To be called at each sweep of the connection. It also finds the room that the client's other connections have made. */
+    public void sweep(long nowNanos) {
+        credit = 0;
+        startQueued(nowNanos);
+    }
+
+    private void startQueued(long nowNanos) {
+        expire(nowNanos);
+        while (!queue.isEmpty()) {
+            int limit = nowNanos - movedNanos > STANDSTILL_NANOS ? SHARE_WITH_RESERVE : SHARE;
+            if (!tryStart(queue.element(), limit)) {
+                setTimer();
+                return;
+            }
+            queue.remove().resume();
+        }
+    }
+
+    private boolean tryStart(Ticket ticket, int limit) {
+        boolean takesData = Objects.requireNonNull(ticket.client).isWritable();
+        if (takesData && credit > 0 && !hasWaitingResponse()) {
+            credit--;
+        } else if ((takesData && counted.isEmpty()) || ofClient.get() < limit) {
+            count(ticket);
+            ticket.untilNanos = loop.now() + (takesData ? MOMENT_NANOS : STANDSTILL_NANOS);
+        } else {
+            return false;
+        }
+        movedNanos = loop.now();
+        return true;
+    }
+
+    private void count(Ticket ticket) {
+        ticket.counts = true;
+        counted.add(ticket);
+        ofClient.incrementAndGet();
+    }
+
+    private void uncount(Ticket ticket) {
+        ticket.counts = false;
+        counted.remove(ticket);
+        ofClient.decrementAndGet();
+    }
+
+    private void expire(long nowNanos) {
+        for (int i = counted.size() - 1; i >= 0; i--) {
+            Ticket ticket = counted.get(i);
+            if (!ticket.waits && nowNanos - ticket.untilNanos >= 0) {
+                uncount(ticket);
+            }
+        }
+    }
+
+    private int countResponsesThatHaveWaited() {
+        int count = 0;
+        for (int i = 0; i < counted.size(); i++) {
+            count += counted.get(i).hasWaited ? 1 : 0;
+        }
+        return count;
+    }
+
+    private boolean hasWaitingResponse() {
+        return countResponsesThatHaveWaited() > 0;
+    }
+
+    private boolean hasNewRequest() {
+        return countResponsesThatHaveWaited() < counted.size();
+    }
+
+    /** A sweep would be too late for the requests behind a burst of long polls. */
+    private void setTimer() {
+        if (!timerSet && hasNewRequest()) {
+            timerSet = true;
+            var unused = loop.executor().schedule(this::timerExpired, MOMENT_NANOS, TimeUnit.NANOSECONDS);
+        }
+    }
+
+    private void timerExpired() {
+        timerSet = false;
+        startQueued(loop.tick());
+    }
+
+    /** The state of one request. It belongs to an exchange, and is used again with it. Without a pacer, its methods do nothing. */
+    static final class Ticket {
+        private @Nullable RequestPacer pacer;
+        private @Nullable ClientStream client;
+
+        /** Set while the request is in the queue. */
+        private @Nullable HeldRequest held;
+
+        private boolean counts;
+
+        /** Whether the response waits for the client now. If not, the request counts only until {@link #untilNanos}. */
+        private boolean waits;
+
+        private boolean hasWaited;
+        private long untilNanos;
+
+        /** Returns whether a new request may start now. If not, the caller has to {@link #enqueue} it. */
+        boolean begin(ClientStream from) {
+            RequestPacer pacing = from.pacer();
+            if (pacing == null) {
+                return true;
+            }
+            pacer = pacing;
+            client = from;
+            waits = false;
+            hasWaited = false;
+            pacing.startQueued(pacing.loop.now());
+            return pacing.tryStart(this, pacing.hasNewRequest() ? SHARE : SHARE_WITH_RESERVE);
+        }
+
+        void enqueue(HeldRequest request) {
+            RequestPacer pacing = Objects.requireNonNull(pacer);
+            held = request;
+            pacing.queue.add(this);
+            pacing.setTimer();
+        }
+
+        boolean isQueued() {
+            return held != null;
+        }
+
+        private void resume() {
+            Objects.requireNonNull(held).resume(passing -> null);
+            held = null;
+        }
+
+        /** The response has stopped in its own socket to the endpoint, because the client takes no more. */
+        void responseWaits() {
+            if (pacer != null) {
+                waits = true;
+                hasWaited = true;
+                if (!counts) {
+                    pacer.count(this);
+                }
+            }
+        }
+
+        /** A part of the response's body has arrived from the endpoint. */
+        void received(int bytes) {
+            if (pacer != null && bytes >= BULK_BYTES) {
+                untilNanos = pacer.loop.now() + BULK_NANOS;
+            }
+        }
+
+        void responseMoves() {
+            if (pacer != null && waits) {
+                waits = false;
+                pacer.movedNanos = pacer.loop.now();
+                untilNanos = pacer.movedNanos + MOMENT_NANOS;
+            }
+        }
+
+        /** @param answered whether the response is complete */
+        void end(boolean answered) {
+            RequestPacer pacing = pacer;
+            if (pacing == null) {
+                return;
+            }
+            pacer = null;
+            client = null;
+            if (held != null) {
+                held = null;
+                pacing.queue.remove(this);
+            }
+            if (counts) {
+                pacing.uncount(this);
+            }
+            if (answered && !hasWaited) {
+                pacing.credit += CREDIT_PER_RESPONSE;
+            }
+            pacing.startQueued(pacing.loop.now());
+        }
+    }
+}
