@@ -105,7 +105,7 @@ final class FilterRunner extends ParsedRequest {
         go(held == null && mayBegin(), in);
     }
 
-    /** Lets a new request wait in place of {@link #begin}, which follows when the request is resumed. */
+    /** Suspends a new request before its first filter. Call it instead of {@link #begin}. */
     HeldRequest postpone() {
         HeldRequest waiting = suspend(() -> {});
         go(false, Unpooled.EMPTY_BUFFER);
@@ -209,6 +209,10 @@ final class FilterRunner extends ParsedRequest {
         }
         for (RequestFilter filter = check.next(); filter != null; filter = check.next()) {
             if (!passes(filter, FilterChain.EMPTY, 0)) {
+                if (held == null && reply != null && reply.cause() == null && reply.status() >= 500) {
+                    // The fixed answer of a closed path is no error of the application that has this route.
+                    route = null;
+                }
                 return false;
             }
         }

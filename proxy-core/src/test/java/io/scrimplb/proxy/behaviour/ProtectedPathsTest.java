@@ -27,8 +27,11 @@ import io.scrimplb.proxy.spec.HeadersSpec;
 import io.scrimplb.proxy.spec.LocalContent;
 import io.scrimplb.proxy.spec.QueueSpec;
 import io.scrimplb.proxy.spec.RateLimitSpec;
+import io.scrimplb.proxy.spec.RespondSpec;
 import io.scrimplb.proxy.spec.RewriteSpec;
 import io.scrimplb.proxy.spec.UpstreamSpec;
+import io.scrimplb.proxy.telemetry.RequestCounters;
+import io.scrimplb.proxy.telemetry.StatusClass;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -187,6 +190,22 @@ class ProtectedPathsTest {
         assertThat(proxy.client().get("few.test", sent).status()).isEqualTo(status);
         assertThat(proxy.client().get("many.test", sent).status()).isEqualTo(status);
         assertThat(proxy.client().get("mounted.test", "/m" + sent).status()).isEqualTo(status);
+    }
+
+    @Test
+    void anotherSpellingOfAClosedPathIsNoErrorOfTheApplicationAtTheRoot() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address())
+                .upstream(application("open", endpoint))
+                .upstream(UpstreamSpec.local("closed", new RespondSpec(503, "", RespondSpec.PLAIN_TEXT, "closed")))
+                .route("site.test", "/", "open")
+                .route("site.test", "/admin", "closed"));
+
+        assertThat(proxy.client().get("site.test", "/ADMIN").status()).isEqualTo(503);
+
+        await().untilAsserted(() -> assertThat(proxy.server().traffic().requests().stream()
+                        .filter(counters -> counters.requests(StatusClass.SERVER_ERROR) > 0)
+                        .map(RequestCounters::application))
+                .containsExactly(RequestCounters.NO_APPLICATION));
     }
 
     @ParameterizedTest
