@@ -142,8 +142,8 @@ final class ContainerTable {
         }
 
         /**
-         * Whether a container of another service may take the place of the owner: it is new, or it protects all routes with the same filters
-         * or with later ones.
+         * Whether a container of another service may take the place of the owner. If the owner is protected, the container must have been
+         * created after the owner was last ready, or protect all its routes. One that is older than the owner also needs the same filters.
          */
         boolean mayBeReplacedBy(Candidate other) {
             Instant created = other.entry().container.created();

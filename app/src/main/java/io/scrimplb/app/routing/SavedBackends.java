@@ -76,7 +76,7 @@ public final class SavedBackends {
         return file.read(this::parse).orElse(List.of());
     }
 
-    /** All backends that an earlier run wrote, however old, and the applications of its own machine if an older version wrote them. */
+    /** All backends that an earlier run wrote, however old. In the file of an older version, these include the load balancer itself. */
     public List<SavedBackend> readAll() {
         return file.read(text -> {
                     List<SavedBackend> all = new ArrayList<>();

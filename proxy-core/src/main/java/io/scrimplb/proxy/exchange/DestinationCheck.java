@@ -157,7 +157,7 @@ final class DestinationCheck {
             String prefix = requested.substring(0, slash);
             String outside = prefix + path;
             Predicate<Route> protects = other -> other.filters() != null
-                    && other.decidesAccess()
+                    && other.filters().decidesAccess()
                     && (prefix.isEmpty() || other.filters().mayRewrite(outside, path))
                     && isSibling(other, routes.match(head, prefix + "/"));
             Route other = routes.match(head, outside, protects);
@@ -191,17 +191,19 @@ final class DestinationCheck {
 
     /** @param name see {@link LocalContent#substitutes} */
     private boolean mayBeProtected(String name, RequestPath path, ParsedRequest request) {
-        boolean isFallback = name.startsWith("/");
-        if (!isFallback && !path.decoded().endsWith("/")) {
-            return false;
+        String file = RequestPath.bytesOf(name);
+        if (!name.startsWith("/")) {
+            String directory = path.decoded();
+            if (!directory.endsWith("/")) {
+                return false;
+            }
+            if (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
+                    || path.anyReading(reading -> !reading.equals(directory))) {
+                // Checking a crafted path again for each index file would multiply the work.
+                return true;
+            }
+            file = directory + file;
         }
-        if (!isFallback
-                && (path.text().length() > MAX_PREDICTED_DIRECTORY_BYTES
-                        || path.anyReading(reading -> !reading.equals(path.decoded())))) {
-            // Checking a crafted path again for each index file would multiply the work.
-            return true;
-        }
-        String file = (isFallback ? "" : path.decoded()) + RequestPath.bytesOf(name);
         return !filters.containsAll(protectionOf(RequestPath.of(RequestPath.encode(file)), request));
     }
 

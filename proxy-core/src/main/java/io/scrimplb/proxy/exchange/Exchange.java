@@ -393,7 +393,7 @@ public final class Exchange {
         endpoint = to;
         progress.advanced(now());
         request.sendTo(to, now());
-        // While awaitsBody is set, the caller is forwardBody, which goes on by itself.
+        // If awaitsBody is set, this was called from forwardBody(), which sends the body when this returns.
         if (!request.done() && !awaitsBody) {
             client().advance();
             to.flush();

@@ -51,7 +51,7 @@ public final class OutgoingRequest {
         contentLength = head.lines.contentLength;
         bodyStart = contentLength > 0 && !head.unknownLength() ? BodyStart.UNKNOWN : BodyStart.HARMLESS;
         if (head.upgrade && head.hasBody()) {
-            // The head cannot ask to close in the usual way, and a successful upgrade ends the reuse anyway.
+            // The head of an upgrade gets no "Connection: close" otherwise, and the endpoint may refuse the upgrade.
             bodyStart = BodyStart.LIKE_A_REQUEST;
         }
         boolean unknownLength = head.lines.contentLength == HeaderLines.NO_LENGTH;

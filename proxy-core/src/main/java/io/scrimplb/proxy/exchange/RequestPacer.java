@@ -15,25 +15,26 @@ import org.jspecify.annotations.Nullable;
  * Holds back the requests of an HTTP/2 or HTTP/3 connection while its client does not take the responses that it already has. Each such
  * response pins about 0.6 MB, mostly in the application's socket, and one packet can ask for a hundred of them.
  *
- * <p>A request counts for its client while its response waits for the client. It also counts for a moment after its start, because nobody
- * knows yet how large the response is. After that moment, long polls and quiet streams count for nothing. A connection that is taking its
- * responses earns credit for requests that do not count at their start, so the pacing does not limit its rate.
+ * <p>Each client has a counter for all its connections, and new requests wait while it is at {@link #SHARE}. A request is counted while its
+ * response waits for the client. It is also counted for a moment after its start, when the size of the response is still unknown. After
+ * that moment, long polls and quiet streams are not counted. Each response that the client takes without delay earns the connection credit,
+ * with which further requests start uncounted. So a client that keeps reading is not slowed down.
  *
  * <p>Runs on the connection's event loop. Times are {@link System#nanoTime()}.
  */
 public final class RequestPacer {
-    /** Requests that may count for one client. Addresses are shared, so a connection that takes data may always have one. */
+    /** The limit for the counter of a client. Several users may share an address, so a writable connection may always have one request. */
     private static final int SHARE = 12;
 
-    /** The limit for a request that comes alone, so that a click need not wait for a gallery. */
+    /** The higher limit for a request that is not part of a burst, so that a click on a link need not wait for a page full of images. */
     private static final int SHARE_WITH_RESERVE = 16;
 
     /** How long a request counts after its start, and after the client has made room for more of its response. */
     private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * How long a request counts after its start if the client cannot take any data. A connection on which nothing has moved for so long gets
-     * the reserve too, because its client may be waiting for further heads before it reads a body.
+     * How long a request counts after its start if the client cannot take any data. After so long without progress, a connection may also use
+     * {@link #SHARE_WITH_RESERVE}, because its client may want the heads of further responses before it reads a body.
      */
     private static final long STANDSTILL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -86,7 +87,7 @@ public final class RequestPacer {
 
     private boolean tryStart(Ticket ticket, int limit) {
         boolean takesData = Objects.requireNonNull(ticket.client).isWritable();
-        if (takesData && credit > 0 && !hasWaitingResponse()) {
+        if (takesData && credit > 0 && !anyResponseHasWaited()) {
             credit--;
         } else if ((takesData && counted.isEmpty()) || ofClient.get() < limit) {
             count(ticket);
@@ -127,7 +128,7 @@ public final class RequestPacer {
         return count;
     }
 
-    private boolean hasWaitingResponse() {
+    private boolean anyResponseHasWaited() {
         return countResponsesThatHaveWaited() > 0;
     }
 
@@ -135,7 +136,7 @@ public final class RequestPacer {
         return countResponsesThatHaveWaited() < counted.size();
     }
 
-    /** A sweep would be too late for the requests behind a burst of long polls. */
+    /** Looks at the queue again when the newest requests stop counting. Otherwise a burst of long polls would block it until the next sweep. */
     private void setTimer() {
         if (!timerSet && hasNewRequest()) {
             timerSet = true;
@@ -194,7 +195,7 @@ public final class RequestPacer {
             held = null;
         }
 
-        /** The response has stopped in its own socket to the endpoint, because the client takes no more. */
+        /** The client takes no more, so the rest of the response stays in the socket to the endpoint. */
         void responseWaits() {
             if (pacer != null) {
                 waits = true;

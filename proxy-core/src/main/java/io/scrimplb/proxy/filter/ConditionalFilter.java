@@ -88,7 +88,7 @@ final class ConditionalFilter implements RequestFilter {
                 .filter(PrefixRewrite::ofAllPaths)
                 .flatMap(rewrite -> written.unless.stream()
                         .map(exception -> exception.withPaths(
-                                path -> rewrite.filter().aliases(path).allMatch(exception::fitsPath)
+                                path -> rewrite.filter().underEachPrefix(path).allMatch(exception::fitsPath)
                                         ? rewrite.filter().replacePrefix(path)
                                         : null)));
         return Stream.concat(written.unless.stream(), moved.filter(Objects::nonNull))

@@ -69,7 +69,7 @@ final class RewriteFilter implements RequestFilter {
     }
 
     /** A decoded path under each of the prefixes. All of them are rewritten to the same path. */
-    Stream<String> aliases(String decoded) {
+    Stream<String> underEachPrefix(String decoded) {
         String prefix = prefixOf(decoded);
         return prefix == null
                 ? Stream.empty()

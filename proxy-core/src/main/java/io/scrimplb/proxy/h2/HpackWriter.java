@@ -83,8 +83,7 @@ final class HpackWriter implements ResponseFields.Sink {
         if (index == 0) {
             integer(0, SEVEN_BITS, nameEnd - nameStart);
             for (int i = nameStart; i < nameEnd; i++) {
-                byte c = from[i];
-                bytes[length++] = c >= 'A' && c <= 'Z' ? (byte) (c + 32) : c;
+                bytes[length++] = Ascii.lower(from[i]);
             }
         }
         integer(0, SEVEN_BITS, valueEnd - valueStart);

@@ -116,8 +116,9 @@ public final class Ascii {
         return b == ' ' || b == '\t';
     }
 
-    private static int lower(byte b) {
-        return b >= 'A' && b <= 'Z' ? b + 32 : b;
+    /** Converts an ASCII letter to lower case, and leaves every other byte as it is. */
+    public static byte lower(byte b) {
+        return b >= 'A' && b <= 'Z' ? (byte) (b + 32) : b;
     }
 
     private static byte[] classes() {

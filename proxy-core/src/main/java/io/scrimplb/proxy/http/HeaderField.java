@@ -215,8 +215,7 @@ public final class HeaderField {
     /** Whether the next bytes are a word, which must be in lower case. Ignores case. */
     public static boolean is(byte[] b, int offset, String word) {
         for (int i = 0; i < word.length(); i++) {
-            byte c = b[offset + i];
-            if ((c >= 'A' && c <= 'Z' ? c + 32 : c) != word.charAt(i)) {
+            if (Ascii.lower(b[offset + i]) != word.charAt(i)) {
                 return false;
             }
         }

@@ -41,10 +41,10 @@ public final class RequestPath {
      */
     private static final int MAX_WORK = 160 * 1024;
 
-    /** Passes for normalising a path, decoding it and finding its first reading. They are limited separately, by {@link #isTooLong}. */
+    /** The passes that normalise and decode a path before its readings are searched. {@link #isTooLong} applies the limit to them. */
     private static final int PASSES_PER_PATH = 6;
 
-    /** Passes over each reading for choosing its steps, finding its aliases and comparing it with rules. Each step is a further pass. */
+    /** Passes over each reading for choosing its steps, finding its aliases and comparing it with rules. Each step adds one more. */
     private static final int PASSES_PER_READING = 3;
 
     /** PHP frameworks also serve each of their pages below this script, so that {@code /index.php/admin} is {@code /admin}. */
@@ -256,7 +256,7 @@ public final class RequestPath {
         return isPlain(text.getBytes(ISO_8859_1), 0, text.length());
     }
 
-    /** Returns an empty list if there are too many. */
+    /** Empty if there are too many, or if finding them takes too much work. */
     private List<String> readings() {
         List<String> known = readings;
         if (known == null) {
@@ -292,7 +292,7 @@ public final class RequestPath {
         return List.copyOf(found);
     }
 
-    /** The work of one pass over a path. That is its length, except that a slash or a percent sign takes four times as long as a letter. */
+    /** The work of one pass over a path: four units for each slash or percent sign, and one for any other byte. */
     private static int cost(byte[] path) {
         int cost = 0;
         for (byte b : path) {
@@ -377,8 +377,8 @@ public final class RequestPath {
         return edit(edit(path, RequestPath::mergeSlashes), RequestPath::removeDotSegments);
     }
 
-    // ---- Steps. A client can send thousands of segments, so each step is one loop that edits the bytes in place and
-    // returns their number.
+    // ---- Steps
+    // A path can have thousands of segments, so each step edits the bytes in place, and returns the new length.
 
     private static String edit(String path, ToIntFunction<byte[]> step) {
         byte[] bytes = path.getBytes(ISO_8859_1);
@@ -573,13 +573,8 @@ public final class RequestPath {
     }
 
     private static boolean isUnreserved(int b) {
-        return (b >= 'a' && b <= 'z')
-                || (b >= 'A' && b <= 'Z')
-                || (b >= '0' && b <= '9')
-                || b == '-'
-                || b == '.'
-                || b == '_'
-                || b == '~';
+        // Host names have the same characters.
+        return Ascii.isHost((byte) b);
     }
 
     private static boolean isBlank(int c) {

@@ -1,5 +1,7 @@
 package io.scrimplb.proxy.routing;
 
+import static io.scrimplb.proxy.http.Ascii.lower;
+
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -160,10 +162,6 @@ final class HostIndex {
             backwards[i] = c < 0x80 ? (byte) c : (byte) '?';
         }
         return backwards;
-    }
-
-    static byte lower(byte b) {
-        return b >= 'A' && b <= 'Z' ? (byte) (b + 32) : b;
     }
 
     int size() {

@@ -7,10 +7,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The routes of one host by path prefix. The longest prefix that matches whole segments wins. Immutable. */
 interface PathIndex {
-    Predicate<Route> NO_ROUTE = route -> false;
+    /** Lets no route match in another case. */
+    Predicate<Route> EXACT_CASE = route -> false;
 
     default @Nullable Route match(byte[] path, int offset, int length) {
-        return match(path, offset, length, NO_ROUTE);
+        return match(path, offset, length, EXACT_CASE);
     }
 
     /** @param ignoresCase selects the routes whose prefixes also match in another ASCII case. Of equally long prefixes, the exact one wins */

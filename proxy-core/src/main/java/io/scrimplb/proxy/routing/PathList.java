@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -80,7 +81,7 @@ final class PathList implements PathIndex {
             return false;
         }
         for (int i = 0; i < size; i++) {
-            if (HostIndex.lower(prefix[i]) != HostIndex.lower(path[offset + i])) {
+            if (Ascii.lower(prefix[i]) != Ascii.lower(path[offset + i])) {
                 return false;
             }
         }

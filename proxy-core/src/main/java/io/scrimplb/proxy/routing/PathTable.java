@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.routing;
 
+import io.scrimplb.proxy.http.Ascii;
 import io.scrimplb.proxy.http.RequestPath;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -46,7 +47,7 @@ final class PathTable implements PathIndex {
     private static String key(String prefix) {
         byte[] bytes = prefix.getBytes(StandardCharsets.UTF_8);
         for (int i = 0; i < bytes.length; i++) {
-            bytes[i] = HostIndex.lower(bytes[i]);
+            bytes[i] = Ascii.lower(bytes[i]);
         }
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
@@ -62,7 +63,7 @@ final class PathTable implements PathIndex {
                 found = longer == null ? found : longer;
             }
             if (i < length) {
-                state = table.step(state, HostIndex.lower(path[offset + i]));
+                state = table.step(state, Ascii.lower(path[offset + i]));
             }
         }
         return found;

@@ -32,7 +32,7 @@ public final class RouteTable {
     private final RequestCounters unrouted;
     private final int size;
 
-    /** Whether a route for a path other than the root has ever decided about access. Until then, no request pays for that case. */
+    /** Set for good once a route below the root restricts access. While it is false, {@link #mayResembleProtectedPath} costs nothing. */
     private final boolean mayProtectPaths;
 
     private RouteTable(
@@ -135,7 +135,7 @@ public final class RouteTable {
      */
     public @Nullable Route match(
             byte[] host, int hostOffset, int hostLength, byte[] path, int pathOffset, int pathLength) {
-        return match(host, hostOffset, hostLength, path, pathOffset, pathLength, PathIndex.NO_ROUTE);
+        return match(host, hostOffset, hostLength, path, pathOffset, pathLength, PathIndex.EXACT_CASE);
     }
 
     private @Nullable Route match(
@@ -153,13 +153,13 @@ public final class RouteTable {
     /** Finds the route for the path of a request as it is written. Allocates nothing. */
     public @Nullable Route match(RequestHead head) {
         return head.hasPath()
-                ? match(head, head.bytes, head.pathStart, head.pathEnd, PathIndex.NO_ROUTE)
-                : match(head, ROOT, 0, ROOT.length, PathIndex.NO_ROUTE);
+                ? match(head, head.bytes, head.pathStart, head.pathEnd, PathIndex.EXACT_CASE)
+                : match(head, ROOT, 0, ROOT.length, PathIndex.EXACT_CASE);
     }
 
     /** Finds the route for the host of a request and another path, in which each character stands for a byte. */
     public @Nullable Route match(RequestHead head, String path) {
-        return match(head, path, PathIndex.NO_ROUTE);
+        return match(head, path, PathIndex.EXACT_CASE);
     }
 
     /**

@@ -24,9 +24,7 @@ public final class MemoryBudget {
         KERNEL
     }
 
-    /**
-     * What one client may keep stuck in the kernel, however much of the budget is free. It is enough for ten paused downloads.
-     */
+    /** What one client may keep stuck in the kernel, however much of the budget is free. It is enough for ten paused downloads. */
     public static final long CLIENT_SHARE_BYTES = 12L << 20;
 
     /** The JVM's limit for direct memory. */
@@ -35,7 +33,7 @@ public final class MemoryBudget {
     /** Heap of a process without connections and routes, with the rest of the program and some margin. */
     private static final long IDLE_HEAP_BYTES = 14L << 20;
 
-    /** There are 2 to this power counters of {@link #pacedRequests}. */
+    /** Bits of the hash that selects a counter in {@link #pacedRequests}. */
     private static final int COUNTER_BITS = 10;
 
     private final long heapBytes;

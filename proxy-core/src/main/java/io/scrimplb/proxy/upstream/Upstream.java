@@ -102,8 +102,8 @@ public record Upstream(
     }
 
     /**
-     * Whether it may serve a request or connection that has waited since an earlier snapshot. That was written for the protocol of that
-     * time, and has passed only the filters of that time, for the substitutes of that time.
+     * Whether it may serve a request or connection that has waited since an earlier snapshot. Such a request was encoded for the
+     * earlier protocol, and was checked only against the earlier filters, index files and fallbacks.
      */
     public boolean takesOverFrom(Upstream earlier) {
         return connection.equals(earlier.connection)
@@ -111,7 +111,7 @@ public record Upstream(
                 && (earlier.hasUnknownSubstitutes() || earlier.substitutes.containsAll(substitutes));
     }
 
-    /** Whether nothing is known about the endpoint for which a request would wait. On a domain with protection, it may use no substitute. */
+    /** Whether it has no endpoint and remembers no index file or fallback, so that the endpoint that comes next may have any. */
     public boolean hasUnknownSubstitutes() {
         return endpoints.isEmpty() && substitutes.isEmpty();
     }

@@ -79,7 +79,7 @@ public record Ban(
         words[at + 1] = network.low();
         words[at + 2] = stampMillis << STAMP_SHIFT | (automatic ? AUTOMATIC : 0) | network.length();
         words[at + 3] = untilSeconds << Integer.SIZE | keepSeconds;
-        // The time of an unban is its stamp.
+        // An entry that is itself an unban needs no separate time: unpack() uses its stamp.
         words[at + 4] = untilSeconds == 0 ? 0 : liftedMillis;
     }
 

@@ -137,7 +137,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
         registry.staticApplications(staticApplications);
         registry.restore(savedBackends);
         registry.restoreLeased(leased);
-        // Without its own applications, the first spec would have their protected paths closed.
+        // Otherwise the first spec would close the protected paths of this load balancer's own applications.
         var unused = ownAtStart.test(registry);
         // Before the first spec, so that no client sees a self-signed certificate while there is a better one.
         registry.material(material);
@@ -167,7 +167,7 @@ public final class ControlLoop implements MembershipEvents, RegistryAccess, Auto
             Predicate<Registry> own =
                     known -> known.self(self, ports) | known.announced(self, announcement, Registry.OWN);
             ownAtStart = own;
-            // The start may have begun on another thread. Clients are let in only after this event.
+            // Another thread may be in start() and miss the field. Clients are let in only after this event.
             mailbox.post(new Mailbox.RegistryEvent(own));
         }
     }

@@ -25,7 +25,7 @@ public record ClosedPath(
     /** Number of characters in names, domains, paths and rights that count as one additional route towards the limits. */
     private static final int CHARS_PER_ROUTE = 100;
 
-    /** Number of domains that an unknown one counts towards the limits, because it stands for all sites of the owner. */
+    /** An unknown domain stands for all sites of its owner, so it counts as this many domains towards the limits. */
     private static final int DOMAINS_IF_UNKNOWN = 50;
 
     /** Of two entries with the same stamp, the one that closes more counts. */
@@ -59,9 +59,8 @@ public record ClosedPath(
         public Place {
             protocol = protocol.isHttp() ? ApplicationProtocol.HTTP : protocol;
             domains = domains.stream().sorted().toList();
-            // No other application gets the requests of one that had the root of any host. To close the root of an
-            // unknown
-            // domain would close all sites.
+            // The root of the default host needs no closing, because no other application lies behind it.
+            // The root of an unknown domain is left open, because closing it would close all sites.
             boolean anyHost = domains.isEmpty() || domains.contains(Application.UNKNOWN_DOMAIN);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))

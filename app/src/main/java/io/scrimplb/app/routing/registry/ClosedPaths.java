@@ -149,7 +149,10 @@ final class ClosedPaths {
         own.forEach(one -> close(one.key(), one.place(), now));
     }
 
-    /** An accepted definition replaces its owner's places with the same name, and those with other names whose routes it has. It also ends a removal. */
+    /**
+     * Reopens what an accepted definition replaces among the entries of its owner: the earlier places of the same application, and the
+     * places of other applications that it covers. It also cancels an earlier {@code scrimp remove} of its name.
+     */
     private void reopenReplaced(Definition definition, Instant now) {
         if (isRemoved(definition.key())) {
             update(definition.key(), places -> true, now);
@@ -197,8 +200,8 @@ final class ClosedPaths {
     }
 
     /**
-     * Adds the offers that are left out because of their filters. A later version is a new definition, and an earlier one with protection
-     * on the same routes has to remain available for a roll-back.
+     * Adds the offers of an application that are left out because of their filters or their owner. Two kinds are not added: a later version,
+     * which is a new definition, and an earlier version that protects the same routes, which a roll-back needs.
      */
     private Rivals withOffers(Rivals known, Key key, RegisteredApplication application) {
         Rivals rivals = application.withoutSettled(known);
@@ -260,7 +263,7 @@ final class ClosedPaths {
                         || (isProtected && !(foreign && other.rank().closed()))) {
                     continue;
                 }
-                // The closed claims of two protected applications keep their order when either one goes.
+                // Of two protected applications, the later one waits, even after the earlier one has gone.
                 boolean waits = isProtected
                         ? closed.compareTo(other) < 0 && !shareProtection(closed, other, inOrder)
                         : behind || (foreign && !present.contains(key));
@@ -551,7 +554,7 @@ final class ClosedPaths {
         }
     }
 
-    /** The hosts at which an application of an owner would get the requests for the paths of a place, and any host. */
+    /** The hosts at which a place with an unknown domain is closed: the default host, and those where its owner serves one of its paths. */
     private List<String> sites(Claims rights, Place place) {
         Predicate<RouteClaim> getsPath = claim -> claim.kind() == RouteSet.Kind.HTTP
                 && !claim.claimant().rank().closed()
@@ -622,7 +625,7 @@ final class ClosedPaths {
         return application.routes().stream().findFirst();
     }
 
-    /** When the {@link #findings} change although nothing else does. */
+    /** When {@link #findings} has to be called again, because an application will then have been away for long enough to be reported. */
     Optional<Instant> nextReport() {
         return nextReport;
     }

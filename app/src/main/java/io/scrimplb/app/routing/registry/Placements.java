@@ -113,7 +113,8 @@ record Placements(OfferIntake intake, ApplicationTable applications, RoutingTabl
             lines.add(
                     "the paths of " + entry.name() + " are no longer closed, so other applications get their requests");
             if (applications.closed().hasUnreadableDefinition(entry)) {
-                lines.add("its definition still cannot be used, and will close them again: correct it or delete it");
+                lines.add(
+                        "its definition still cannot be used, and will close them again at the next restart or change: correct it or delete it");
             }
         }
         Effects effects = removals.isEmpty() ? Effects.NONE : tried(member, facts, inquiry, removals);

@@ -49,10 +49,13 @@ final class RegisteredApplication {
     /** Sources that do not take part because of their join tokens. */
     private Set<String> excluded = Set.of();
 
-    /** Tells the offers that must not stand in for a protected one. */
+    /** Identifies the offers that must not take the place of a protected one. */
     private Rivals rivals = Rivals.NONE;
 
-    /** Offers with which the source of the filters in force has changed to a definition that was left out. Until {@link #keepOut}. */
+    /**
+     * Offers whose definition was a rival, until a source that was serving the application switched to it. That makes it a new definition.
+     * They are kept here until the {@link ClosedPaths} have recorded the change and call {@link #keepOut}.
+     */
     private List<Offer> adopted = List.of();
 
     private @Nullable ApplicationProtocol protocol;

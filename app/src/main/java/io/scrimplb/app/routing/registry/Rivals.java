@@ -27,14 +27,15 @@ public record Rivals(List<String> waiting, List<String> earlier) {
      *
      * @param definition its {@link Offer#definitionHash}
      * @param endpoints its {@link Offer#endpointsHash}
-     * @param inForce the same hash of the offer whose filters were in force. At those endpoints, the definition counts as new
+     * @param inForce the {@link Offer#endpointsHash} of the offer whose filters were in force. If those endpoints offer this definition,
+     *     the owner has changed the filters on purpose
      */
     private record Mark(String definition, String endpoints, String inForce, String source) {
         Mark(Offer rival, String inForce) {
             this(rival.definitionHash(), rival.endpointsHash(), inForce, rival.source());
         }
 
-        /** Empty for the name of an application. */
+        /** Parses an element of {@link Rivals#waiting}. Returns nothing if that is the name of an application. */
         static Stream<Mark> parse(String text) {
             String[] parts = text.split("/", 4);
             return parts.length < 4 ? Stream.empty() : Stream.of(new Mark(parts[0], parts[1], parts[2], parts[3]));
