@@ -286,8 +286,8 @@ class PathFuzzIT {
 
     private String progress(int count) {
         long perSecond = count * 1_000_000_000L / (System.nanoTime() - startNanos);
-        return "%d of %d cases, %d a second, %d of %d sites with holes"
-                .formatted(count, cases, perSecond, holes.size(), sites.size());
+        return "%d of %d cases, %d a second, %d of %d sites with holes %s"
+                .formatted(count, cases, perSecond, holes.size(), sites.size(), holes);
     }
 
     private void check(FuzzedSite site, String target, String version, Reply reply) {

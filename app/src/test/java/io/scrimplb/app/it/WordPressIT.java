@@ -190,7 +190,6 @@ class WordPressIT {
                 "/wp-config.PHP",
                 "/wp-config.php.",
                 "/wp-config.php%20",
-                "/wp-content/uploads/../../wp-config.php",
                 "/.htaccess")) {
             for (String host : List.of("localhost", "filtered.test")) {
                 Reply reply = RawHttp.ask(port, "GET " + path, "Host: " + host + ":" + port);
@@ -198,7 +197,13 @@ class WordPressIT {
                 assertThat(reply.body()).as(host + path).doesNotContain("SECRET");
             }
         }
-        assertThat(get("/wp-config.php").body()).doesNotContain("SECRET");
+        Reply configuration = get("/wp-config.php");
+        assertThat(configuration.body()).doesNotContain("SECRET");
+        // Dot segments are removed first, so this request runs the script too, and does not get its source as an
+        // upload.
+        Reply byDotSegments = get("/wp-content/uploads/../../wp-config.php");
+        assertThat(byDotSegments.status()).isEqualTo(configuration.status());
+        assertThat(byDotSegments.body()).doesNotContain("SECRET");
         assertThat(directory.resolve("ran")).doesNotExist();
     }
 

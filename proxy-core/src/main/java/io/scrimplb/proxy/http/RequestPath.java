@@ -62,7 +62,14 @@ public final class RequestPath {
      */
     private record Step(String triggers, ToIntFunction<byte[]> edit) {}
 
-    /** A reading is the result of any number of these steps, in any order. */
+    /** The steps that can change only a path that begins with two slashes. */
+    private static final List<Step> HOST_STEPS = List.of(
+            // A URL parser takes the first segment for a host.
+            new Step("/", RequestPath::removeHost),
+            // Windows takes //server/share for the root of a network share, and ends it with a slash.
+            new Step("/", RequestPath::completeShare));
+
+    /** A reading is the result of any number of these steps and of the {@link #HOST_STEPS}, in any order. */
     private static final List<Step> STEPS = List.of(
             new Step("%", path -> decode(path, b -> true)),
             // Jetty and Spring leave encoded slashes alone.
@@ -74,8 +81,7 @@ public final class RequestPath {
             new Step(";", path -> indexOf(path, ';', 0)),
             // Windows and the URL Standard.
             new Step("\\", RequestPath::replaceBackslashes),
-            // A URL parser may find a host, a query or a fragment in the path. A C string ends at a NUL.
-            new Step("/", RequestPath::removeHost),
+            // A URL parser may find a query or a fragment in the path. A C string ends at a NUL.
             new Step("?#\0", RequestPath::removeQuery),
             // Windows and older versions of Spring.
             new Step(BLANKS, RequestPath::trimSegments),
@@ -310,7 +316,7 @@ public final class RequestPath {
             }
             previous = b;
         }
-        List<Step> steps = new ArrayList<>();
+        List<Step> steps = new ArrayList<>(path.length > 1 && path[1] == '/' ? HOST_STEPS : List.of());
         for (Step step : STEPS) {
             for (int i = 0; i < step.triggers.length(); i++) {
                 if (present[step.triggers.charAt(i)]) {
@@ -451,13 +457,25 @@ public final class RequestPath {
         return path.length;
     }
 
-    /** Removes the first segment if it follows more than one slash. */
+    /** Removes the first segment of a path that begins with more than one slash. */
     private static int removeHost(byte[] path) {
         int slashes = 0;
         while (slashes < path.length && path[slashes] == '/') {
             slashes++;
         }
-        return slashes < 2 ? path.length : Math.max(1, keep(path, indexOf(path, '/', slashes), path.length, 0));
+        return Math.max(1, keep(path, indexOf(path, '/', slashes), path.length, 0));
+    }
+
+    /** Turns {@code //server/share} into {@code /server/share/}. The last segment then no longer ends the path. */
+    private static int completeShare(byte[] path) {
+        int share = indexOf(path, '/', 2);
+        while (share < path.length && path[share] == '/') {
+            share++;
+        }
+        if (share < path.length && indexOf(path, '/', share) == path.length) {
+            path[keep(path, 1, path.length, 0)] = '/';
+        }
+        return path.length;
     }
 
     private static int removeQuery(byte[] path) {

@@ -137,6 +137,18 @@ final class RequestPathTest {
         }
     }
 
+    /** Node's {@code path.win32.normalize} reads these paths in that way, so they are not exempt as assets. */
+    @Test
+    void theRootOfAWindowsShareEndsWithASlash() {
+        for (String path : List.of("/%2fx/a.css", "/\\x/%2fa.css")) {
+            assertThat(RequestPath.of(path).anyReading("/x/a.css/"::equals))
+                    .as(path)
+                    .isTrue();
+        }
+        assertThat(RequestPath.of("/%2fx/y/a.css").anyReading(reading -> !reading.endsWith(".css")))
+                .isFalse();
+    }
+
     @Test
     void theReadingsOfAPathCoverEveryProgram() {
         Random random = new Random(SEED);
