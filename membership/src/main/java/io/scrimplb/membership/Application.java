@@ -42,7 +42,7 @@ public record Application(
      */
     public static final String STOPPED = "[stopped]";
 
-    /** The only domain of a {@linkplain #closed closed} application whose real domains cannot be read. RFC 6761 reserves this name. */
+    /** Stands for the domains of a {@linkplain #closed closed} application that cannot be read. RFC 6761 reserves this name. */
     public static final String UNKNOWN_DOMAIN = "unknown.invalid";
 
     /** The names of endpoints that are {@linkplain #closed closed} begin with this. */

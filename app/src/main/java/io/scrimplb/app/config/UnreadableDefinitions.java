@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /**
  * Finds the names, domains and paths in definitions that are not valid, so that their routes can be closed. It needs no correct syntax:
  * it ignores quotes, tolerates missing brackets and colons, and accepts misspelt keys. It skips what it cannot recognise, so a text
- * without a recognisable domain or path closes nothing. If it finds a path, and the domain may be in what it has skipped, the result has
+ * without a recognisable domain or path closes nothing. If it finds a path, and a domain may be in what it has skipped, the result has
  * the {@link Application#UNKNOWN_DOMAIN}.
  */
 public final class UnreadableDefinitions {
@@ -88,6 +88,7 @@ public final class UnreadableDefinitions {
     private final Set<String> domains = new LinkedHashSet<>();
     private final Set<String> paths = new LinkedHashSet<>();
     private boolean mayHaveDomain;
+    private boolean skippedDomain;
     private Optional<String> name = Optional.empty();
     private Optional<Integer> listenPort = Optional.empty();
     private Optional<ApplicationProtocol> protocol = Optional.empty();
@@ -232,11 +233,12 @@ public final class UnreadableDefinitions {
                 // It may be written as a URL, or have a port or the punctuation of another syntax around it.
                 String[] parts = value.replaceFirst("^[a-z]+://", "").split("/", 2);
                 String host = parts[0].replaceFirst("[:@][0-9]*$", "");
-                for (String word : host.split("[^\\p{L}\\p{N}*._-]+", -1)) {
-                    if (word.contains(".") || word.equals(host)) {
-                        parse(NetworkTypes.DOMAIN, word).ifPresent(domains::add);
-                    }
-                }
+                List<String> valid = Stream.of(host.split("[^\\p{L}\\p{N}*._-]+", -1))
+                        .filter(word -> word.contains(".") || word.equals(host))
+                        .flatMap(word -> parse(NetworkTypes.DOMAIN, word).stream())
+                        .toList();
+                domains.addAll(valid);
+                skippedDomain |= valid.stream().noneMatch(UnreadableDefinitions::isWholeDomain);
                 if (parts.length > 1 && !parts[1].isEmpty()) {
                     takePath("/" + parts[1]);
                 }
@@ -269,24 +271,30 @@ public final class UnreadableDefinitions {
         domains.clear();
         paths.clear();
         mayHaveDomain = false;
+        skippedDomain = false;
         name = Optional.empty();
         listenPort = Optional.empty();
         protocol = Optional.empty();
     }
 
+    /** A word without a dot may be only a piece of a domain. */
+    private static boolean isWholeDomain(String domain) {
+        return domain.contains(".") || domain.equals("localhost");
+    }
+
     private ApplicationConfig application() {
-        // A word without a dot may be only a piece of the domain.
-        boolean unknown = mayHaveDomain
-                && domains.stream().noneMatch(domain -> domain.contains(".") || domain.equals("localhost"))
-                && paths.stream().anyMatch(path -> !path.equals("/"));
+        boolean incomplete = skippedDomain || (mayHaveDomain && domains.isEmpty());
+        Stream<String> closed = incomplete && paths.stream().anyMatch(path -> !path.equals("/"))
+                ? Stream.concat(
+                        Stream.of(Application.UNKNOWN_DOMAIN),
+                        domains.stream().filter(UnreadableDefinitions::isWholeDomain))
+                : domains.stream();
         return new ApplicationConfig(
                         name.orElse(defaultName),
                         listenPort,
                         Application.NO_PORT,
                         protocol.orElse(ApplicationProtocol.HTTP),
-                        unknown
-                                ? List.of(Application.UNKNOWN_DOMAIN)
-                                : domains.stream().limit(WireLimits.DOMAINS).toList(),
+                        closed.distinct().limit(WireLimits.DOMAINS).toList(),
                         paths.isEmpty()
                                 ? List.of("/")
                                 : paths.stream().limit(WireLimits.PATHS).toList(),

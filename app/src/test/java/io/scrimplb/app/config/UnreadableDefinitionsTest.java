@@ -34,7 +34,7 @@ class UnreadableDefinitionsTest {
                 "{'name':'admin','health':{'path':'/up','domains':['a.test'],'paths':['/admin']}",
                 "{'name': 'admin', 'domian': 'A.test', 'pahts': 'admin/*', 'hsts': true}",
                 "{'name': 'admin', 'host': 'https://a.test:8443/admin'}",
-                "{'name': 'admin', 'domains': ['a.test', 'b..test'], 'path': '^/admin/.+'} // 'paths': '/old'",
+                "{'name': 'admin', 'domains': ['a.test'], 'path': '^/admin/.+'} // 'paths': '/old'",
                 "{'filters': [{'auth': {'users': {'name': 'x'}}, 'unless': {'paths': '/api', 'domains': 'b.test'}}],"
                         + " 'name': 'admin', 'domains': 'a.test', 'paths': '/admin/'"
             })
@@ -87,6 +87,25 @@ class UnreadableDefinitionsTest {
                 .isEqualTo("admin [unknown.invalid] [/admin]");
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"[a.test, b..test]", "['${DOMAIN}', a.test]", "a.test, b test", "\n- b..test\n- a.test"})
+    void saysIfOneOfSeveralDomainsIsUnknown(String list) {
+        assertThat(read("name: admin\ndomains: " + list + "\npaths: /admin", true))
+                .startsWith("admin [unknown.invalid, ")
+                .contains("a.test");
+        assertThat(read("name: admin\ndomains: " + list, true))
+                .contains("a.test")
+                .doesNotContain("unknown.invalid");
+    }
+
+    @Test
+    void saysIfOneOfTheDomainsInALabelIsUnknown() {
+        Map<String, String> labels = Map.of("domains", "a.test,b..test", "paths", "/admin");
+
+        assertThat(text(UnreadableDefinitions.inLabels(labels, "admin")))
+                .isEqualTo("admin [unknown.invalid, a.test] [/admin]");
+    }
+
     @Test
     void aDefinitionWithoutAnySignOfADomainIsForAnyHost() {
         assertThat(read("name: admin\npaths: /admin\nport: 80x", true)).isEqualTo("admin [] [/admin]");
@@ -96,7 +115,7 @@ class UnreadableDefinitionsTest {
     void findsTheRoutesInMisspeltLabels() {
         Map<String, String> labels = Map.of(
                 "domian",
-                "a.test,b..test",
+                "a.test",
                 "paths[0]",
                 "/admin",
                 "filters.0.unless.paths",

@@ -61,7 +61,7 @@ public record ClosedPath(
             domains = domains.stream().sorted().toList();
             // The root of the default host needs no closing, because no other application lies behind it.
             // The root of an unknown domain is left open, because closing it would close all sites.
-            boolean anyHost = domains.isEmpty() || domains.contains(Application.UNKNOWN_DOMAIN);
+            boolean anyHost = domains.stream().allMatch(Application.UNKNOWN_DOMAIN::equals);
             paths = paths.stream()
                     .filter(path -> !(anyHost && path.equals("/")))
                     .sorted()
@@ -82,7 +82,7 @@ public record ClosedPath(
             return !protocol.takesWholePort() && !paths.isEmpty();
         }
 
-        /** Whether its domain could not be read. Its paths are then closed on all sites of its owner. */
+        /** Whether one of its domains could not be read. Its paths, except the root, are then closed on all sites of its owner. */
         boolean hasUnknownDomain() {
             return domains.contains(Application.UNKNOWN_DOMAIN);
         }
@@ -91,10 +91,16 @@ public record ClosedPath(
             return new Place(protocol, listenPort, others, paths, permitted);
         }
 
+        List<String> knownDomains() {
+            return domains.stream()
+                    .filter(domain -> !domain.equals(Application.UNKNOWN_DOMAIN))
+                    .toList();
+        }
+
         boolean covers(Place other) {
             return Objects.equals(listenPort, other.listenPort)
-                    && (other.hasUnknownDomain()
-                            || (domains.isEmpty() == other.domains.isEmpty() && domains.containsAll(other.domains)))
+                    && (domains.isEmpty() || !other.domains.isEmpty())
+                    && domains.containsAll(other.knownDomains())
                     && paths.containsAll(other.paths);
         }
     }
@@ -107,7 +113,7 @@ public record ClosedPath(
                 + rights.tenant().length()
                 + rights.ports().toString().length();
         for (Place place : places) {
-            int domains = place.hasUnknownDomain() ? DOMAINS_IF_UNKNOWN : Math.max(1, place.domains.size());
+            int domains = Math.max(1, place.knownDomains().size() + (place.hasUnknownDomain() ? DOMAINS_IF_UNKNOWN : 0));
             routes += domains * place.paths.size();
             chars += Stream.concat(place.domains.stream(), place.paths.stream())
                     .mapToInt(String::length)

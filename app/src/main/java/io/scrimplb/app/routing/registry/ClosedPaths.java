@@ -2,6 +2,7 @@ package io.scrimplb.app.routing.registry;
 
 import io.scrimplb.app.process.Subject;
 import io.scrimplb.app.routing.registry.ClosedPath.Place;
+import io.scrimplb.membership.Application;
 import io.scrimplb.membership.Claims;
 import io.scrimplb.proxy.spec.UpstreamSpec;
 import java.time.Duration;
@@ -543,8 +544,9 @@ final class ClosedPaths {
             Claimant.Rank rank =
                     entry.rights().unlimited() ? Claimant.Rank.TRUSTED_CLOSED : Claimant.Rank.LIMITED_CLOSED;
             for (Place place : entry.places()) {
-                Place known = place.hasUnknownDomain() ? place.withDomains(sites(entry.rights(), place)) : place;
-                next.add(new RouteClaim.Request(rank, entry.rights(), validator.routes(known, entry.rights())));
+                for (Place known : resolve(place, entry.rights())) {
+                    next.add(new RouteClaim.Request(rank, entry.rights(), validator.routes(known, entry.rights())));
+                }
             }
         }
         List<RouteClaim.Request> before = requests.getOrDefault(name, List.of());
@@ -552,6 +554,17 @@ final class ClosedPaths {
             claims.replaceClosed(name, before, next);
             requests.compute(name, (same, old) -> next.isEmpty() ? null : next);
         }
+    }
+
+    /** Replaces an unknown domain with the sites of the owner. */
+    private List<Place> resolve(Place place, Claims rights) {
+        if (!place.hasUnknownDomain()) {
+            return List.of(place);
+        }
+        Place unknown = place.withDomains(List.of(Application.UNKNOWN_DOMAIN));
+        return Stream.of(unknown.withDomains(sites(rights, unknown)), place.withDomains(place.knownDomains()))
+                .filter(part -> !part.domains().isEmpty() && part.canFallThrough())
+                .toList();
     }
 
     /** The hosts at which a place with an unknown domain is closed: the default host, and those where its owner serves one of its paths. */

@@ -440,6 +440,27 @@ class RegistryProtectionTest {
     }
 
     @Test
+    void anUnknownDomainTakesNothingFromTheKnownDomainsOfItsDefinition() {
+        Application broken = new Application(
+                        "admin",
+                        List.of(Application.UNKNOWN_DOMAIN, "b.test"),
+                        List.of("/", "/admin"),
+                        null,
+                        3000,
+                        ApplicationProtocol.HTTP,
+                        null,
+                        100,
+                        ApplicationOptions.NONE)
+                .closed(0);
+        String[] closed = {CLOSED_ROUTE, "8080 b.test / scrimp:closed", "8080 b.test /admin scrimp:closed"};
+        cluster.limited("tenant", token("*.test"), SITE, broken);
+        assertThat(cluster.routes()).contains(SITE_ROUTE).contains(closed);
+
+        announce("tenant", token("*.test"), SITE);
+        assertThat(cluster.routes()).contains(SITE_ROUTE).contains(closed);
+    }
+
+    @Test
     void aTenantNeitherClosesWhatItCouldNotClaimNorReopensThePathOfTheOperator() {
         cluster.backend("web", SITE, ADMIN);
         announce("web", Claims.UNLIMITED, SITE);
