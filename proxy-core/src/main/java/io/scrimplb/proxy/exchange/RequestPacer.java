@@ -29,6 +29,12 @@ public final class RequestPacer {
     /** The higher limit for a request that is not part of a burst, so that a click on a link need not wait for a page full of images. */
     private static final int SHARE_WITH_RESERVE = 16;
 
+    /**
+     * The limit at a standstill for a request whose response could be sent. So many stalled responses exceed the client's share of the
+     * kernel's memory, so either the request is served or the stalled connection is closed.
+     */
+    private static final int SHARE_AT_STANDSTILL = 24;
+
     /** How long a request counts after its start, and after the client has made room for more of its response. */
     private static final long MOMENT_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -43,6 +49,9 @@ public final class RequestPacer {
 
     /** How long a request goes on counting after such a part. */
     private static final long BULK_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+    /** How long after the start of a request such parts matter. A client that has taken them for so long reads a stream, such as a camera's. */
+    private static final long YOUNG_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Credit for each response that did not have to wait. With two, the rate can double in each round trip. Lapses at each sweep. */
     private static final int CREDIT_PER_RESPONSE = 2;
@@ -76,8 +85,9 @@ public final class RequestPacer {
     private void startQueued(long nowNanos) {
         expire(nowNanos);
         while (!queue.isEmpty()) {
-            int limit = nowNanos - movedNanos > STANDSTILL_NANOS ? SHARE_WITH_RESERVE : SHARE;
-            if (!tryStart(queue.element(), limit)) {
+            Ticket next = queue.element();
+            int atStandstill = next.takesData() ? SHARE_AT_STANDSTILL : SHARE_WITH_RESERVE;
+            if (!tryStart(next, nowNanos - movedNanos > STANDSTILL_NANOS ? atStandstill : SHARE)) {
                 setTimer();
                 return;
             }
@@ -86,7 +96,7 @@ public final class RequestPacer {
     }
 
     private boolean tryStart(Ticket ticket, int limit) {
-        boolean takesData = Objects.requireNonNull(ticket.client).isWritable();
+        boolean takesData = ticket.takesData();
         if (takesData && credit > 0 && !anyResponseHasWaited()) {
             credit--;
         } else if ((takesData && counted.isEmpty()) || ofClient.get() < limit) {
@@ -96,6 +106,7 @@ public final class RequestPacer {
             return false;
         }
         movedNanos = loop.now();
+        ticket.startNanos = movedNanos;
         return true;
     }
 
@@ -163,6 +174,7 @@ public final class RequestPacer {
         private boolean waits;
 
         private boolean hasWaited;
+        private long startNanos;
         private long untilNanos;
 
         /** Returns whether a new request may start now. If not, the caller has to {@link #enqueue} it. */
@@ -190,6 +202,10 @@ public final class RequestPacer {
             return held != null;
         }
 
+        private boolean takesData() {
+            return Objects.requireNonNull(client).isWritable();
+        }
+
         private void resume() {
             Objects.requireNonNull(held).resume(passing -> null);
             held = null;
@@ -208,7 +224,7 @@ public final class RequestPacer {
 
         /** A part of the response's body has arrived from the endpoint. */
         void received(int bytes) {
-            if (pacer != null && bytes >= BULK_BYTES) {
+            if (pacer != null && bytes >= BULK_BYTES && pacer.loop.now() - startNanos < YOUNG_NANOS) {
                 untilNanos = pacer.loop.now() + BULK_NANOS;
             }
         }

@@ -25,6 +25,8 @@ import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -154,6 +156,51 @@ class KernelMemoryTest {
         readData(withWindow(100, 30, 5), 30 * 5);
         client.send(H2Frame.windowUpdate(0, 1 << 30)).send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, size));
         readData(client, 64L * size);
+    }
+
+    @Test
+    void pausedDownloadsDoNotKeepAFurtherRequestWaiting() throws IOException {
+        proxy.start(SpecBuilder.webTo(endpoint.address()));
+        together = new CountDownLatch(16);
+        H2Client browser = withWindow(100, 16, LARGE);
+        readData(browser, 16 * 100);
+
+        browser.get("a.test", "/5");
+
+        readData(browser, 5);
+    }
+
+    /** More streams than any limit of the pacing, each with a large part at short intervals, as from a wall of cameras. */
+    @Test
+    @Tag(Part.TIMING)
+    void streamsThatAreReadDoNotKeepFurtherRequestsWaiting() throws IOException {
+        int cameras = 30;
+        HttpEndpoint recorder = proxy.with(HttpEndpoint.start(exchange -> {
+            exchange.raw("HTTP/1.1 200 OK\r\nConnection: close\r\n\r\n");
+            while (true) {
+                write(exchange.out(), 20_000);
+                exchange.out().flush();
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+            }
+        }));
+        proxy.start(SpecBuilder.webTo(recorder.address()));
+        H2Client browser = withWindow(10_000, 0, 0).send(H2Frame.windowUpdate(0, 1 << 30));
+        for (int i = 0; i < cameras; i++) {
+            browser.get("a.test", "/");
+        }
+        // Each response has to wait once, and then flows freely.
+        await().until(() -> budget().used(Area.KERNEL) > 0);
+        browser.send(H2Frame.settings(H2Frame.INITIAL_WINDOW_SIZE, 1 << 30));
+        readData(browser, 4 << 20);
+
+        for (int i = 0; i < cameras; i++) {
+            browser.get("a.test", "/");
+        }
+
+        await().until(() -> {
+            readData(browser, 4 << 20);
+            return recorder.requests() == 2 * cameras;
+        });
     }
 
     @Test
