@@ -114,14 +114,7 @@ class UnreadableDefinitionsTest {
     @Test
     void findsTheRoutesInMisspeltLabels() {
         Map<String, String> labels = Map.of(
-                "domian",
-                "a.test",
-                "paths[0]",
-                "/admin",
-                "filters.0.unless.paths",
-                "/api",
-                "health.path",
-                "/up");
+                "domian", "a.test", "paths[0]", "/admin", "filters.0.unless.paths", "/api", "health.path", "/up");
 
         assertThat(text(UnreadableDefinitions.inLabels(labels, "admin"))).isEqualTo(ADMIN);
     }

@@ -113,7 +113,8 @@ public record ClosedPath(
                 + rights.tenant().length()
                 + rights.ports().toString().length();
         for (Place place : places) {
-            int domains = Math.max(1, place.knownDomains().size() + (place.hasUnknownDomain() ? DOMAINS_IF_UNKNOWN : 0));
+            int domains =
+                    Math.max(1, place.knownDomains().size() + (place.hasUnknownDomain() ? DOMAINS_IF_UNKNOWN : 0));
             routes += domains * place.paths.size();
             chars += Stream.concat(place.domains.stream(), place.paths.stream())
                     .mapToInt(String::length)
