@@ -34,6 +34,9 @@ class OrchestratorPartitionIT {
     private final Map<String, Scrimp> running = new HashMap<>();
     private final String secret = ClusterSecret.generate().reveal();
 
+    /** The Unix sockets cannot be reached, because each state directory is visible only to its own process. */
+    private final String adminToken = ClusterSecret.generate().reveal();
+
     @Test
     void onlyThePrimaryOrdersAndItDoesNotOrderAgainAfterTheLossOfItsDisk() throws Exception {
         start();
@@ -67,7 +70,7 @@ class OrchestratorPartitionIT {
     }
 
     private void forget() throws Exception {
-        curl("lb1", "orchestrator/forget", "-XPOST", "--unix-socket", fabric.adminSocket("lb1"));
+        curl("lb1", "orchestrator/forget", "-XPOST");
         Waiting.until(
                 "the primary acts", () -> status("lb1").path("fencing-term").asLong() > 0);
     }
@@ -100,6 +103,7 @@ class OrchestratorPartitionIT {
                 rig.scrimp("lb", "-c", directory.resolve("lb.json").toString())
                         .environment("HOSTNAME", host)
                         .environment("SCRIMP_CLUSTER_SECRET", secret)
+                        .environment("SCRIMP_ADMIN_TOKEN", adminToken)
                         .environment(
                                 "STATE_DIRECTORY",
                                 Files.createDirectories(directory.resolve(host)).toString())
@@ -126,6 +130,7 @@ class OrchestratorPartitionIT {
 
     private String curl(String host, String resource, String... flags) throws Exception {
         List<String> command = new ArrayList<>(List.of("curl", "-s", "--noproxy", "*", "-m", "10"));
+        command.addAll(List.of("-H", "Authorization: Bearer " + adminToken));
         command.addAll(List.of(flags));
         command.add("http://127.0.0.1:9494/api/v1/" + resource);
         return fabric.output(host, command.toArray(String[]::new));
