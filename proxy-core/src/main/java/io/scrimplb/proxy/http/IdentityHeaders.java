@@ -2,10 +2,10 @@ package io.scrimplb.proxy.http;
 
 import io.scrimplb.proxy.spec.ClientCertificateSpec;
 import io.scrimplb.proxy.spec.LocalContent;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
-import java.util.stream.Stream;
 
 /**
  * The request headers that applications believe without proof: those that name the user, and those that replace the path of the request.
@@ -115,13 +115,15 @@ public final class IdentityHeaders {
 
     /** @param additional names of further identity headers */
     public IdentityHeaders(List<String> additional) {
-        List<Name> all = Stream.concat(
-                        Stream.of(USER, CERTIFICATE, PATH)
-                                .flatMap(List::stream)
-                                .map(name -> new Name(name.toLowerCase(Locale.ROOT), true)),
-                        additional.stream().map(name -> new Name(name.toLowerCase(Locale.ROOT), false)))
-                .toList();
-        names = new Name[all.stream().mapToInt(name -> name.text.length()).max().orElseThrow() + 1][0];
+        List<Name> all = new ArrayList<>();
+        int longest = 0;
+        for (List<String> group : List.of(USER, CERTIFICATE, PATH, additional)) {
+            for (String name : group) {
+                all.add(new Name(name.toLowerCase(Locale.ROOT), group != additional));
+                longest = Math.max(longest, name.length());
+            }
+        }
+        names = new Name[longest + 1][0];
         for (Name name : all) {
             int length = name.text.length();
             names[length] = Arrays.copyOf(names[length], names[length].length + 1);

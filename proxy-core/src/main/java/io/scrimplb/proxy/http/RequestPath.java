@@ -51,42 +51,43 @@ public final class RequestPath {
     private static final String FRONT_CONTROLLER = "/index.php/";
 
     private static final HexFormat HEX = HexFormat.of().withUpperCase();
-    private static final String BLANKS =
-            IntStream.rangeClosed(0, ' ').mapToObj(Character::toString).collect(Collectors.joining());
 
     /**
-     * One thing that programs do to a path.
+     * One thing that programs do to a path. This class is not loaded before the first path that is not plain.
      *
      * @param triggers it changes only a path that has one of these characters. A slash or a dot counts only directly after a slash
      * @param edit changes the bytes of a path in place, and returns their new number
      */
-    private record Step(String triggers, ToIntFunction<byte[]> edit) {}
+    private record Step(String triggers, ToIntFunction<byte[]> edit) {
+        private static final String BLANKS =
+                IntStream.rangeClosed(0, ' ').mapToObj(Character::toString).collect(Collectors.joining());
 
-    /** The steps that can change only a path that begins with two slashes. */
-    private static final List<Step> HOST_STEPS = List.of(
-            // A URL parser takes the first segment for a host.
-            new Step("/", RequestPath::removeHost),
-            // Windows takes //server/share for the root of a network share, and ends it with a slash.
-            new Step("/", RequestPath::completeShare));
+        /** The steps that can change only a path that begins with two slashes. */
+        static final List<Step> FOR_HOST = List.of(
+                // A URL parser takes the first segment for a host.
+                new Step("/", RequestPath::removeHost),
+                // Windows takes //server/share for the root of a network share, and ends it with a slash.
+                new Step("/", RequestPath::completeShare));
 
-    /** A reading is the result of any number of these steps and of the {@link #HOST_STEPS}, in any order. */
-    private static final List<Step> STEPS = List.of(
-            new Step("%", path -> decode(path, b -> true)),
-            // Jetty and Spring leave encoded slashes alone.
-            new Step("%", path -> decode(path, b -> b != '/')),
-            new Step("/", RequestPath::mergeSlashes),
-            new Step(".", RequestPath::removeDotSegments),
-            // Servlet containers remove parameters, and some routers stop at the first one.
-            new Step(";", RequestPath::removeParameters),
-            new Step(";", path -> indexOf(path, ';', 0)),
-            // Windows and the URL Standard.
-            new Step("\\", RequestPath::replaceBackslashes),
-            // A URL parser may find a query or a fragment in the path. A C string ends at a NUL.
-            new Step("?#\0", RequestPath::removeQuery),
-            // Windows and older versions of Spring.
-            new Step(BLANKS, RequestPath::trimSegments),
-            // Old decoders accept overlong UTF-8, such as %c0%af for a slash.
-            new Step("\u00c0\u00c1\u00e0\u00f0", RequestPath::shortenUtf8));
+        /** A reading is the result of any number of these steps and of those {@linkplain #FOR_HOST for a host}, in any order. */
+        static final List<Step> GENERAL = List.of(
+                new Step("%", path -> decode(path, b -> true)),
+                // Jetty and Spring leave encoded slashes alone.
+                new Step("%", path -> decode(path, b -> b != '/')),
+                new Step("/", RequestPath::mergeSlashes),
+                new Step(".", RequestPath::removeDotSegments),
+                // Servlet containers remove parameters, and some routers stop at the first one.
+                new Step(";", RequestPath::removeParameters),
+                new Step(";", path -> indexOf(path, ';', 0)),
+                // Windows and the URL Standard.
+                new Step("\\", RequestPath::replaceBackslashes),
+                // A URL parser may find a query or a fragment in the path. A C string ends at a NUL.
+                new Step("?#\0", RequestPath::removeQuery),
+                // Windows and older versions of Spring.
+                new Step(BLANKS, RequestPath::trimSegments),
+                // Old decoders accept overlong UTF-8, such as %c0%af for a slash.
+                new Step("\u00c0\u00c1\u00e0\u00f0", RequestPath::shortenUtf8));
+    }
 
     private final String text;
 
@@ -316,8 +317,8 @@ public final class RequestPath {
             }
             previous = b;
         }
-        List<Step> steps = new ArrayList<>(path.length > 1 && path[1] == '/' ? HOST_STEPS : List.of());
-        for (Step step : STEPS) {
+        List<Step> steps = new ArrayList<>(path.length > 1 && path[1] == '/' ? Step.FOR_HOST : List.of());
+        for (Step step : Step.GENERAL) {
             for (int i = 0; i < step.triggers.length(); i++) {
                 if (present[step.triggers.charAt(i)]) {
                     steps.add(step);
