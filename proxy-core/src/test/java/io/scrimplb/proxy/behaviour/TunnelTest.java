@@ -342,7 +342,12 @@ final class TunnelTest {
         }));
         proxy.swap(SpecBuilder.webTo(tunnel.announce(endpoint.address())));
         for (int i = 0; i < 80; i++) {
-            proxy.with(RawClient.connect(proxy.web(), 4096))
+            // Each download has its own address, because one client's share of socket buffers does not hold them all.
+            Socket socket = new Socket();
+            socket.setReceiveBufferSize(4096);
+            socket.bind(new InetSocketAddress("127.0.1." + (i + 1), 0));
+            socket.connect(proxy.web());
+            proxy.with(RawClient.over(socket))
                     .head("GET /big HTTP/1.1", "Host: a.test")
                     .responseHead();
         }

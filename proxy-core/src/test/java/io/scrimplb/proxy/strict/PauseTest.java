@@ -26,19 +26,18 @@ class PauseTest {
     }
 
     static Stream<Case> cases() {
-        ErrorReply head =
+        ErrorReply timeout =
                 new ErrorReply("408 Request Timeout", "header-timeout", "the request's header took too long", "close");
+        // A body that has not arrived, or that looks like a request, must not be followed by another request.
+        String head = Wire.arrived("POST / HTTP/1.1", "Connection: close", "Host: a.test", "Content-Length: 100");
         return Stream.of(
                 Case.refused(
-                        "inside a head", "pause-based desync, Kettle 2022", "GET / HTTP/1.1\r\nHost: a.test\r\n", head),
-                late(
-                        "before a body",
-                        Wire.post("Content-Length: 100"),
-                        Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 100")),
-                late(
-                        "inside a body",
-                        Wire.post("Content-Length: 100") + Wire.SMUGGLED,
-                        Wire.arrived("POST / HTTP/1.1", "Host: a.test", "Content-Length: 100") + Wire.SMUGGLED),
+                        "inside a head",
+                        "pause-based desync, Kettle 2022",
+                        "GET / HTTP/1.1\r\nHost: a.test\r\n",
+                        timeout),
+                late("before a body", Wire.post("Content-Length: 100"), head),
+                late("inside a body", Wire.post("Content-Length: 100") + Wire.SMUGGLED, head + Wire.SMUGGLED),
                 late("before the last chunk", Wire.chunked("5\r\nhello\r\n"), Wire.chunkedArrived("5\r\nhello\r\n")));
     }
 
