@@ -44,8 +44,6 @@ public record ProxyOptions(
         AUTO,
         /** If it is not available, logs a warning and uses NIO. */
         EPOLL,
-        /** If it is not available, logs a warning and uses epoll or NIO. */
-        IO_URING,
         NIO
     }
 
@@ -76,7 +74,6 @@ public record ProxyOptions(
             case AUTO ->
                 SocketApi.EPOLL.missing() == null ? List.of(SocketApi.EPOLL, SocketApi.NIO) : List.of(SocketApi.NIO);
             case EPOLL -> List.of(SocketApi.EPOLL, SocketApi.NIO);
-            case IO_URING -> List.of(SocketApi.IO_URING, SocketApi.EPOLL, SocketApi.NIO);
             case NIO -> List.of(SocketApi.NIO);
         };
     }

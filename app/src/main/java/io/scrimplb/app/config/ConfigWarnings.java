@@ -89,6 +89,10 @@ final class ConfigWarnings {
             warnings.add(loadBalancer.path() + ": " + String.join(", ", ignored)
                     + " have no effect, because this version does not use nginx; remove them");
         }
+        if (loadBalancer.is(LoadBalancerSchema.TRANSPORT, LoadBalancerSchema.REMOVED_TRANSPORT::equals)) {
+            warnings.add(loadBalancer.path(LoadBalancerSchema.TRANSPORT)
+                    + ": io_uring is no longer supported, so auto is used; remove the key");
+        }
     }
 
     /** No reason to refuse the file: then the application would stay open. */

@@ -108,11 +108,15 @@ final class LoadBalancerSchema {
             "allowed-domains",
             new ListType<>("domains", NetworkTypes.DOMAIN),
             "Domains that backends may claim. Default: any.");
-    static final Key<Transport> TRANSPORT = Key.of(
+
+    /** A transport that no longer exists. Configuration files may still name it, and then get {@code auto}. */
+    static final String REMOVED_TRANSPORT = "io_uring";
+
+    static final Key<String> TRANSPORT = Key.of(
                     "transport",
                     ScalarTypes.choice("transport", transports()),
-                    "How the load balancer does network I/O. auto uses epoll if the system has it, else nio. If"
-                            + " io_uring does not work, auto is used and the log says why. A change needs a restart.")
+                    "How the load balancer does network I/O. auto uses epoll if the system has it, else nio."
+                            + " io_uring is accepted for old configuration files and means auto. A change needs a restart.")
             .defaultsTo("auto");
     static final Key<List<List<AddressRange>>> TRUSTED_PROXIES = Key.of(
             "trusted-proxies",
@@ -302,14 +306,18 @@ final class LoadBalancerSchema {
         return values.need(key).stream().flatMap(List::stream).toList();
     }
 
-    /** Spelled as usual, so {@code io_uring} has an underscore. */
-    private static Map<String, Transport> transports() {
-        Map<String, Transport> byName = new LinkedHashMap<>();
-        byName.put("auto", Transport.AUTO);
-        byName.put("epoll", Transport.EPOLL);
-        byName.put("io_uring", Transport.IO_URING);
-        byName.put("nio", Transport.NIO);
-        return byName;
+    private static Map<String, String> transports() {
+        Map<String, String> names = new LinkedHashMap<>();
+        List.of("auto", "epoll", REMOVED_TRANSPORT, "nio").forEach(name -> names.put(name, name));
+        return names;
+    }
+
+    private static Transport transport(String name) {
+        return switch (name) {
+            case "epoll" -> Transport.EPOLL;
+            case "nio" -> Transport.NIO;
+            default -> Transport.AUTO;
+        };
     }
 
     private static Key<String> ignored(String name) {
@@ -330,7 +338,7 @@ final class LoadBalancerSchema {
                 values.need(ALLOWED_LISTEN_PORTS),
                 values.need(ALLOWED_DOMAINS),
                 new ApplicationDefaults(values.written(SettingsSchema.DEFAULTS)),
-                values.need(TRANSPORT),
+                transport(values.need(TRANSPORT)),
                 Stream.concat(networks(values, TRUSTED_PROXIES).stream(), identityProxies.stream())
                         .toList(),
                 identityProxies,

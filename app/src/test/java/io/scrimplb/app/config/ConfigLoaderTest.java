@@ -46,13 +46,27 @@ class ConfigLoaderTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"auto,AUTO", "Epoll,EPOLL", "IO_uring,IO_URING", "NIO,NIO"})
+    @CsvSource({"auto,AUTO", "Epoll,EPOLL", "NIO,NIO"})
     void readsATransportInUpperOrLowerCase(String text, Transport expected) throws Exception {
         LoadedConfig loaded = Loading.nothing()
                 .with("SCRIMP_LOAD_BALANCER_CONFIG_TRANSPORT", text)
                 .load();
 
         assertThat(loaded.config().loadBalancer().transport()).isEqualTo(expected);
+        assertThat(loaded.warnings()).noneMatch(warning -> warning.contains("transport"));
+    }
+
+    @Test
+    void theRemovedTransportMeansAutoAndGivesOneWarning() throws Exception {
+        LoadedConfig loaded = Loading.nothing()
+                .with("SCRIMP_LOAD_BALANCER_CONFIG_TRANSPORT", "IO_uring")
+                .as(Role.LOAD_BALANCER)
+                .load();
+
+        assertThat(loaded.config().loadBalancer().transport()).isEqualTo(Transport.AUTO);
+        assertThat(loaded.warnings())
+                .containsOnlyOnce("load-balancer-config.transport: io_uring is no longer supported, so auto is used;"
+                        + " remove the key");
     }
 
     @Test

@@ -40,8 +40,8 @@ class TransportIT {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"auto", "epoll", "io_uring", "nio"})
-    void everyTransportServesAndSaysSoWhenItIsAnotherOne(String transport) throws Exception {
+    @ValueSource(strings = {"auto", "epoll", "nio"})
+    void everyTransportServesWithoutAFallback(String transport) throws Exception {
         Site site = new Site(rig, directory);
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
         int port = Ports.listen();
@@ -50,8 +50,7 @@ class TransportIT {
                 .start();
 
         Waiting.routed(port, "web.test", "web");
-        // A machine without io_uring says why, in one line.
-        assertThat(fallbacks(lb)).hasSizeLessThanOrEqualTo(transport.equals("io_uring") ? 1 : 0);
+        assertThat(fallbacks(lb)).isEmpty();
     }
 
     @Test
@@ -60,18 +59,14 @@ class TransportIT {
         TestEndpoint origin = rig.closing(TestEndpoint.named("web"));
         int port = Ports.listen();
 
-        Scrimp lb = rig.scrimp(
-                        "lb", "-c", config(site, origin, port, "io_uring").toString())
+        Scrimp lb = rig.scrimp("lb", "-c", config(site, origin, port, "epoll").toString())
                 .jvm(Rig.smallJvmWith("-Dio.netty.transport.noNative=true"))
                 .start();
 
         Waiting.routed(port, "web.test", "web");
         lb.awaitLog("is used instead");
         assertThat(fallbacks(lb)).hasSize(1);
-        assertThat(fallbacks(lb).get(0))
-                .contains("io_uring cannot be used: ")
-                .contains("epoll cannot be used: ")
-                .contains("NIO is used instead");
+        assertThat(fallbacks(lb).get(0)).contains("epoll cannot be used: ").contains("NIO is used instead");
     }
 
     @Test

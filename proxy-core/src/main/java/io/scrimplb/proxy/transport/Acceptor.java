@@ -49,7 +49,6 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
     private long readNanos = System.nanoTime();
     private boolean batches;
     private boolean closing;
-    private boolean closesWhenRead;
     private long loggedNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
 
     /**
@@ -114,13 +113,10 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
      * Closes the listening socket after the connections that the kernel has completed are accepted; closing resets the others.
      * A connection in the middle of its TCP handshake cannot be seen from here and is reset. Call {@link
      * ListeningSockets#refuseNew} first to avoid that.
-     *
-     * @param readsAll whether the end of a read means that no connection waits
      */
-    void closeWhenEmpty(Channel socket, boolean readsAll) {
+    void closeWhenEmpty(Channel socket) {
         acceptAtOnce(socket, ListeningSockets.BACKLOG);
         closing = true;
-        closesWhenRead = readsAll;
         poll(socket, 1);
     }
 
@@ -147,14 +143,14 @@ final class Acceptor extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext ctx) {
-        if (closesWhenRead) {
+        if (closing) {
             ctx.close();
             return;
         }
         long now = own.tick();
         boolean slow = now - readNanos > SHORT_TURN_NANOS;
         readNanos = now;
-        if (slow != batches && !closing) {
+        if (slow != batches) {
             batches = slow;
             acceptAtOnce(ctx.channel(), slow ? BATCH : 1);
         }

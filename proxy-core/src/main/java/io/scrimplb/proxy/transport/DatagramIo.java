@@ -6,7 +6,6 @@ import io.netty.buffer.Unpooled;
 import io.netty.buffer.UnpooledByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
-import io.netty.channel.FixedRecvByteBufAllocator;
 import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.epoll.EpollDatagramChannelConfig;
 import io.netty.channel.nio.AbstractNioChannel;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the loop's thread.
  */
 public final class DatagramIo {
-    /** Room for the largest datagram. With io_uring, each socket holds so much while it waits. */
+    /** Room for the largest datagram. */
     public static final int MAX_BYTES = 65_536;
 
     /** Datagrams that epoll reads with one system call. If it gets fewer, no further call has to find out that the socket is empty. */
@@ -38,12 +37,9 @@ public final class DatagramIo {
     private final RecvByteBufAllocator nioReads;
     private final ByteBuf memory;
 
-    /** @param readsAtOnce see {@link SocketApi#readsAtOnce} */
-    DatagramIo(boolean readsAtOnce) {
-        memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(readsAtOnce ? BATCH * MAX_BYTES : 0);
-        reads = readsAtOnce
-                ? new SharedReads(Unpooled.unreleasableBuffer(memory), false)
-                : new FixedRecvByteBufAllocator(MAX_BYTES);
+    DatagramIo() {
+        memory = UnpooledByteBufAllocator.DEFAULT.directBuffer(BATCH * MAX_BYTES);
+        reads = new SharedReads(Unpooled.unreleasableBuffer(memory), false);
         nioReads = new SharedReads(Unpooled.unreleasableBuffer(memory), true);
     }
 

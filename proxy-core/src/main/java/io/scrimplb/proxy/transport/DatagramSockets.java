@@ -321,8 +321,8 @@ public final class DatagramSockets implements BoundPort {
                 closing.awaitUninterruptibly(ListeningSockets.TIMEOUT_MILLIS);
             }
         }
-        if (mayBlock && api != SocketApi.EPOLL) {
-            // NIO frees a port at its selector's next turn, and io_uring when it has cancelled the read.
+        if (mayBlock && api == SocketApi.NIO) {
+            // NIO frees a port at its selector's next turn.
             service.loops()
                     .forEach(loop -> loop.executor()
                             .schedule(() -> {}, 1, TimeUnit.MILLISECONDS)

@@ -284,9 +284,6 @@ public final class Dialer {
             Channel socket = api.client();
             prepare.accept(socket);
             loop.memory().watch(socket);
-            if (!api.readsAtOnce()) {
-                UnreadInput.watchReads(socket);
-            }
             return socket;
         };
         return common(loop, timeout).channelFactory(channels).option(ChannelOption.AUTO_CLOSE, false);

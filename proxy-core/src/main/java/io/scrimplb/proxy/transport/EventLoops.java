@@ -43,7 +43,7 @@ public final class EventLoops implements AutoCloseable {
         this.memory = new MemoryBudget(count);
         List<Loop> created = new ArrayList<>(count);
         for (EventExecutor executor : group) {
-            Loop loop = new Loop(created.size(), (EventLoop) executor, api.readsAtOnce(), pipes, memory);
+            Loop loop = new Loop(created.size(), (EventLoop) executor, pipes, memory);
             executor.execute(loop::start);
             created.add(loop);
         }
@@ -74,7 +74,7 @@ public final class EventLoops implements AutoCloseable {
                     log.info("using {} on {} event loops", api, count);
                     return started;
                 } catch (IllegalStateException e) {
-                    // It is available, but not for that many loops: older kernels need locked memory for each ring.
+                    // It is available, but the loops could not be created, for example for lack of file descriptors.
                     missing = SocketApi.reason(e);
                 }
             }

@@ -4,8 +4,6 @@ import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.epoll.EpollTcpInfo;
-import io.netty.channel.uring.IoUringSocketChannel;
-import io.netty.channel.uring.IoUringTcpInfo;
 
 /**
  * What the kernel knows about the host at the other end of a connection. A host acknowledges data and keepalive probes (RFC 9293, 3.8.4)
@@ -40,11 +38,6 @@ public enum HostSilence {
             if (connection instanceof EpollSocketChannel socket) {
                 PROBING.enable(socket);
                 EpollTcpInfo info = socket.tcpInfo();
-                return of(info.probes(), info.retransmits(), info.lastDataSent());
-            }
-            if (connection instanceof IoUringSocketChannel socket) {
-                PROBING.enable(socket);
-                IoUringTcpInfo info = socket.tcpInfo();
                 return of(info.probes(), info.retransmits(), info.lastDataSent());
             }
             return NONE;

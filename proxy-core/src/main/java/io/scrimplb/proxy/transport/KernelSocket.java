@@ -10,7 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The options and statistics of a Linux TCP socket that Netty has no common names for. Only the channels of epoll and io_uring offer them. For
+ * The options and statistics of a Linux TCP socket that Netty has no common names for. Only the channels of epoll offer them. For
  * any other channel, or a closed one, settings have no effect and all figures are 0. Each call is a system call on the channel's event loop.
  */
 final class KernelSocket {

@@ -161,8 +161,8 @@ public final class ListeningSockets implements BoundPort {
     }
 
     /**
-     * Binds the first socket. A socket that was just closed can still hold the port for a moment: with io_uring until the
-     * kernel has cancelled the pending accept, with NIO until the selector's next turn.
+     * Binds the first socket. A socket that was just closed can still hold the port for a moment, because NIO releases it
+     * only at the selector's next turn.
      */
     private static Socket bindFirst(
             EventLoops loops,
@@ -343,9 +343,8 @@ public final class ListeningSockets implements BoundPort {
             return;
         }
         accept();
-        boolean readsAll = loops.api() != SocketApi.IO_URING;
         for (Socket socket : sockets) {
-            socket.channel().eventLoop().execute(() -> socket.acceptor().closeWhenEmpty(socket.channel(), readsAll));
+            socket.channel().eventLoop().execute(() -> socket.acceptor().closeWhenEmpty(socket.channel()));
         }
         for (Socket socket : sockets) {
             socket.channel().closeFuture().awaitUninterruptibly(TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

@@ -34,7 +34,6 @@ public final class Loop {
 
     private final int index;
     private final EventLoop executor;
-    private final boolean readsAtOnce;
     private final ReceiveBuffer receiving = new ReceiveBuffer();
     private final SendBuffer sending;
     private final SendBuffer encrypting;
@@ -54,14 +53,12 @@ public final class Loop {
     private final AtomicInteger connections = new AtomicInteger();
 
     /**
-     * @param readsAtOnce whether channels read during the call that asks for it
      * @param pipes shared by all loops of the proxy
      * @param budget shared by all loops of the proxy
      */
-    Loop(int index, EventLoop executor, boolean readsAtOnce, KernelPipes pipes, MemoryBudget budget) {
+    Loop(int index, EventLoop executor, KernelPipes pipes, MemoryBudget budget) {
         this.index = index;
         this.executor = executor;
-        this.readsAtOnce = readsAtOnce;
         this.pipes = pipes;
         this.memory = new MemoryLedger(this, budget);
         this.sending = new SendBuffer(true);
@@ -89,7 +86,7 @@ public final class Loop {
     /** How the loop's UDP flows are read. Takes its memory at the first call. */
     public DatagramIo datagrams() {
         if (datagrams == null) {
-            datagrams = new DatagramIo(readsAtOnce);
+            datagrams = new DatagramIo();
         }
         return datagrams;
     }
@@ -102,11 +99,9 @@ public final class Loop {
         return unreadInput;
     }
 
-    /** Lets a channel read into the loop's shared buffer, if the socket API allows it. To be called before the first read. */
+    /** Lets a channel read into the loop's shared buffer. To be called before the first read. */
     public void share(Channel channel) {
-        if (readsAtOnce) {
-            channel.config().setRecvByteBufAllocator(receiving);
-        }
+        channel.config().setRecvByteBufAllocator(receiving);
     }
 
     /** See {@link ReceiveBuffer#readSmallPieces}. */

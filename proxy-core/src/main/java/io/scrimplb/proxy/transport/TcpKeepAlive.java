@@ -7,8 +7,6 @@ import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
-import io.netty.channel.uring.IoUringChannelOption;
-import io.netty.channel.uring.IoUringSocketChannel;
 import jdk.net.ExtendedSocketOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,12 +29,6 @@ public record TcpKeepAlive(int idleSeconds, int intervalSeconds, int maxProbes) 
                     EpollChannelOption.TCP_KEEPIDLE,
                     EpollChannelOption.TCP_KEEPINTVL,
                     EpollChannelOption.TCP_KEEPCNT);
-        } else if (channel instanceof IoUringSocketChannel) {
-            set(
-                    channel,
-                    IoUringChannelOption.TCP_KEEPIDLE,
-                    IoUringChannelOption.TCP_KEEPINTVL,
-                    IoUringChannelOption.TCP_KEEPCNT);
         } else if (channel instanceof NioSocketChannel) {
             set(
                     channel,

@@ -1,10 +1,8 @@
 package io.scrimplb.proxy.transport;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
-import io.netty.channel.RecvByteBufAllocator;
 import io.netty.channel.epoll.EpollChannelOption;
 import io.netty.channel.epoll.EpollSocketChannel;
 import io.netty.channel.nio.AbstractNioChannel;
@@ -12,9 +10,6 @@ import io.netty.channel.socket.nio.NioChannelOption;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.channel.unix.Socket;
 import io.netty.channel.unix.UnixChannel;
-import io.netty.channel.uring.IoUringChannelOption;
-import io.netty.channel.uring.IoUringSocketChannel;
-import io.netty.util.UncheckedBooleanSupplier;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
@@ -46,9 +41,6 @@ public final class UnreadInput {
         if (channel instanceof Source source) {
             return source.hasNoUnreadInput();
         }
-        if (channel.config().getRecvByteBufAllocator() instanceof WatchedReads reads && reads.inProgress) {
-            return false;
-        }
         int length = read(channel);
         if (length > 0) {
             ByteBuf bytes = channel.alloc().directBuffer(length);
@@ -71,9 +63,6 @@ public final class UnreadInput {
             if (channel instanceof EpollSocketChannel) {
                 return channel.config().setOption(EpollChannelOption.TCP_QUICKACK, true);
             }
-            if (channel instanceof IoUringSocketChannel) {
-                return channel.config().setOption(IoUringChannelOption.TCP_QUICKACK, true);
-            }
             return channel instanceof NioSocketChannel
                     && channel.config().setOption(NioChannelOption.of(ExtendedSocketOptions.TCP_QUICKACK), true);
         } catch (ChannelException justClosed) {
@@ -93,56 +82,6 @@ public final class UnreadInput {
                     .read(found);
         } catch (IOException reset) {
             return -1;
-        }
-    }
-
-    /**
-     * Prepares a socket of io_uring, before its first read. There, the kernel moves input into a buffer some time before the event loop
-     * learns of it. An empty socket therefore proves nothing while a read is in progress.
-     */
-    static void watchReads(Channel socket) {
-        socket.config().setRecvByteBufAllocator(new WatchedReads(socket.config().getRecvByteBufAllocator()));
-    }
-
-    /** Netty asks for a buffer when a read begins, and reports the number of bytes when it has ended. */
-    private static final class WatchedReads implements RecvByteBufAllocator {
-        private final RecvByteBufAllocator buffers;
-        private boolean inProgress;
-
-        WatchedReads(RecvByteBufAllocator buffers) {
-            this.buffers = buffers;
-        }
-
-        @Override
-        @SuppressWarnings("deprecation") // The interface's own return type.
-        public Handle newHandle() {
-            return new WatchedHandle((ExtendedHandle) buffers.newHandle());
-        }
-
-        private final class WatchedHandle extends DelegatingHandle implements ExtendedHandle {
-            private final ExtendedHandle delegate;
-
-            WatchedHandle(ExtendedHandle delegate) {
-                super(delegate);
-                this.delegate = delegate;
-            }
-
-            @Override
-            public ByteBuf allocate(ByteBufAllocator allocator) {
-                inProgress = true;
-                return super.allocate(allocator);
-            }
-
-            @Override
-            public void lastBytesRead(int bytes) {
-                inProgress = false;
-                super.lastBytesRead(bytes);
-            }
-
-            @Override
-            public boolean continueReading(UncheckedBooleanSupplier maybeMoreData) {
-                return delegate.continueReading(maybeMoreData);
-            }
         }
     }
 }

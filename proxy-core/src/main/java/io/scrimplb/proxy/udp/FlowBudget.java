@@ -1,13 +1,11 @@
 package io.scrimplb.proxy.udp;
 
 import io.scrimplb.proxy.transport.ByteAllowance;
-import io.scrimplb.proxy.transport.DatagramIo;
 import io.scrimplb.proxy.transport.EventLoops;
 import io.scrimplb.proxy.transport.FileLimit;
 import io.scrimplb.proxy.transport.Footprint;
 import io.scrimplb.proxy.transport.MemoryBudget;
 import io.scrimplb.proxy.transport.MemoryBudget.Area;
-import io.scrimplb.proxy.transport.SocketApi;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** How many flows the UDP ports of a proxy may have, so that memory and file descriptors stay for TCP. Thread-safe. */
@@ -28,10 +26,7 @@ public final class FlowBudget {
 
     public FlowBudget(EventLoops loops) {
         memory = loops.memory();
-        long buffers = loops.api() == SocketApi.IO_URING
-                ? memory.limit(Area.BUFFERS) / PART / DatagramIo.MAX_BYTES
-                : MAX_FLOWS;
-        maxSockets = Math.min(Math.min(MAX_FLOWS, buffers), FileLimit.OPEN_FILES / PART);
+        maxSockets = Math.min(MAX_FLOWS, FileLimit.OPEN_FILES / PART);
         waiting = new ByteAllowance(memory.limit(Area.HEAP) / WAITING_PART);
     }
 

@@ -36,7 +36,7 @@ class BackPressureTest {
     final ProxyFixture proxy = new ProxyFixture();
 
     @ParameterizedTest(name = "{0}, chunked {1}")
-    @CsvSource({"NIO,false", "NIO,true", "EPOLL,false", "EPOLL,true", "IO_URING,false", "IO_URING,true"})
+    @CsvSource({"NIO,false", "NIO,true", "EPOLL,false", "EPOLL,true"})
     void aClientThatStopsReadingStopsTheEndpoint(Transport transport, boolean chunked) throws Exception {
         AtomicLong written = new AtomicLong();
         HttpEndpoint endpoint = proxy.with(HttpEndpoint.startWithSmallBuffers(exchange -> {
@@ -59,7 +59,7 @@ class BackPressureTest {
     }
 
     @ParameterizedTest(name = "{0}, chunked {1}")
-    @CsvSource({"NIO,false", "NIO,true", "EPOLL,false", "EPOLL,true", "IO_URING,false", "IO_URING,true"})
+    @CsvSource({"NIO,false", "NIO,true", "EPOLL,false", "EPOLL,true"})
     @Tag(Part.SCENARIOS)
     void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) throws Exception {
         CountDownLatch read = new CountDownLatch(1);

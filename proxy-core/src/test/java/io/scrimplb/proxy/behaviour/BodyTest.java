@@ -33,7 +33,7 @@ class BodyTest {
     int echoedBytes = 8 << 20;
 
     static Stream<Arguments> sizes() {
-        return Stream.of(Transport.NIO, Transport.EPOLL, Transport.IO_URING)
+        return Stream.of(Transport.NIO, Transport.EPOLL)
                 .flatMap(transport -> Stream.of(0, 1, 4 << 10, 64 << 10, 1 << 20, TestSize.of(6, 50) << 20)
                         .flatMap(size ->
                                 Stream.of(Arguments.of(transport, size, false), Arguments.of(transport, size, true))));

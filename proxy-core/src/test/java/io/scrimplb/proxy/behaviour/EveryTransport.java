@@ -17,5 +17,5 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ParameterizedTest(name = "{0}")
 @EnumSource(
         value = Transport.class,
-        names = {"NIO", "EPOLL", "IO_URING"})
+        names = {"NIO", "EPOLL"})
 public @interface EveryTransport {}

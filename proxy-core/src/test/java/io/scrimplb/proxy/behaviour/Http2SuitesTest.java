@@ -31,8 +31,7 @@ class Http2SuitesTest {
 
         /** VersionPairsTest has the default transport. */
         static Stream<Arguments> sizes() {
-            return Stream.of(
-                    Arguments.of(Transport.IO_URING, 3 << 20, false), Arguments.of(Transport.IO_URING, 3 << 20, true));
+            return Stream.of(Arguments.of(Transport.NIO, 3 << 20, false), Arguments.of(Transport.NIO, 3 << 20, true));
         }
 
         /** It counts the bytes of HTTP/1.1, and a reset stream drops what has not been sent yet. */
@@ -171,7 +170,7 @@ class Http2SuitesTest {
         /** VersionPairsTest has the default transport. */
         @Override
         @ParameterizedTest(name = "{0}, chunked {1}")
-        @CsvSource("IO_URING,true")
+        @CsvSource("NIO,true")
         void anEndpointThatStopsReadingStopsTheClient(Transport transport, boolean chunked) throws Exception {
             super.anEndpointThatStopsReadingStopsTheClient(transport, chunked);
         }

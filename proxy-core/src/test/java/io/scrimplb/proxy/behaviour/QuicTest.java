@@ -160,7 +160,7 @@ final class QuicTest {
     @ParameterizedTest
     @EnumSource(
             value = Transport.class,
-            names = {"EPOLL", "IO_URING", "NIO"})
+            names = {"EPOLL", "NIO"})
     @Tag(Part.SCENARIOS)
     void bodiesPassInBothDirections(Transport transport) throws Exception {
         proxy.on(transport).start(spec());

@@ -11,15 +11,9 @@ public final class ThisMachine {
 
     /** Skips a test if the transport is missing. */
     public static void has(Transport wanted) {
-        switch (wanted) {
-            case EPOLL -> assumeThere(SocketApi.EPOLL);
-            case IO_URING -> assumeThere(SocketApi.IO_URING);
-            default -> {}
+        if (wanted == Transport.EPOLL) {
+            String missing = SocketApi.EPOLL.missing();
+            assumeTrue(missing == null, () -> "no epoll on this machine: " + missing);
         }
-    }
-
-    private static void assumeThere(SocketApi api) {
-        String missing = api.missing();
-        assumeTrue(missing == null, () -> "no " + api + " on this machine: " + missing);
     }
 }

@@ -11,7 +11,7 @@ public final class DetachedLoop {
     }
 
     static Loop make(MemoryBudget budget) {
-        return new Loop(0, new DefaultEventLoop(thread -> {}), true, new KernelPipes(0), budget);
+        return new Loop(0, new DefaultEventLoop(thread -> {}), new KernelPipes(0), budget);
     }
 
     /** Releases the loop's buffers. */
