@@ -99,23 +99,13 @@ check_lost_state() {
   say "the backend returns if either role loses its state, but not by itself after it was revoked"
 }
 
-# The package had this file before it started closed.
-check_open_upgrade() {
-  local tree=$work/older
-  dpkg-deb --raw-extract "$deb" "$tree"
-  sed -i 's/^Version: .*/Version: 0.0.1/' "$tree/DEBIAN/control"
-  echo '{ "bind-address": "127.0.0.1", "provider": "manual", "provider-config": { "addresses": ["127.0.0.1"] },
-    "backend-config": { "application-config-dir": "/etc/scrimplb/apps.d" } }' >"$tree/etc/scrimplb/scrimp.json"
-  quietly dpkg-deb -Znone --build "$tree" "$work/server/root/home/admin/older.deb"
+check_open_cluster() {
   rm "$(config environment)"
-  quietly on server apt-get install -y /home/admin/older.deb
+  quietly on server apt-get install -y "/home/admin/${deb##*/}"
+  quietly on server sh -c 'printf "%s\n" SCRIMP_BIND_ADDRESS=127.0.0.1 SCRIMP_PROVIDER=manual \
+    SCRIMP_PROVIDER_CONFIG_ADDRESSES=127.0.0.1 >/etc/scrimplb/environment'
   quietly on server systemctl enable --now scrimplb scrimplb-backend
   await "an answer of the open cluster" prints Hello get "$site/"
-
-  start_load internet "$site/"
-  has "the upgrade" "stays open" "$(on server apt-get install -y "/home/admin/${deb##*/}" 2>&1)"
-  await "the backend to join" on server scrimp healthcheck --admin-address 127.0.0.1:9495
-  end_load "an upgrade of an open cluster"
   await "the warning of an open cluster" journal_has server scrimplb "cluster is open"
   same "ports that others can reach" 80 "$(open_ports)"
 
@@ -126,5 +116,5 @@ check_open_upgrade() {
   await "the invited backend" on server sh -c 'scrimp members | grep " up .*invitation"'
   await "an answer of the closed cluster" prints Hello get "$site/"
   has "a token" scrimp-token- "$(as_admin server sudo scrimp token create 2>&1)"
-  say "an open cluster stays open and on loopback after an upgrade, warns, and can be closed"
+  say "an open cluster on loopback warns, and can be closed"
 }

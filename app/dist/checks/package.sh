@@ -23,7 +23,7 @@ check_package() {
   check_one_service
   check_restore
   check_removal
-  check_open_upgrade
+  check_open_cluster
   shut_down server
 }
 

@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param revision grows with every change while the backend runs; an older revision never replaces a newer one
  * @param advertiseAddress address of the applications; null for the address of the member
  * @param applications each with another {@link Application#identity}
- * @param leaving whether the backend is about to leave the cluster. Its applications may continue without it. Load
- *     balancers of older versions ignore this
- * @param tunnel how load balancers reach the applications. Those of older versions connect to them
+ * @param leaving whether the backend is about to leave the cluster. Its applications may continue without it
+ * @param tunnel how load balancers reach the applications
  * @param complete whether nothing was left out by accident. Then an application that the last announcement had and this one lacks was
  *     removed on purpose
  * @param programVersion of Scrimp LB on the backend, as it says itself; empty if unknown

@@ -45,7 +45,7 @@ public interface Membership extends MessageSender, AutoCloseable {
 
     /**
      * Tells a backend which of its applications are refused and why. Returns at once. A report may be lost, so it is
-     * repeated when the backend announces or connects again. Backends of older versions ignore it.
+     * repeated when the backend announces or connects again.
      *
      * @param backendId the report is dropped unless this is another member in the view
      * @param problems the complete list each time, one line each; empty if there are none. Cut after 20 lines and after

@@ -74,10 +74,7 @@ class TakeOverIT {
         assertThat(curl("-v", "--stderr", "-", "--connect-to", "::127.0.0.1:", "https://shop.example.com:41443/"))
                 .contains("issuer: CN=Pebble");
         assertThat(account()).isEqualTo(account);
-        // The first builds of 0.1.0 stored nothing else.
-        if (Files.exists(directory.resolve("kept.token"))) {
-            assertWhatCommandsHaveStored();
-        }
+        assertWhatCommandsHaveStored();
         assertThat(balancer.report() + backend.report()).doesNotContain("damaged", "cannot be read");
     }
 

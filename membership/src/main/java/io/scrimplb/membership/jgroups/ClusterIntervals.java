@@ -9,8 +9,8 @@ package io.scrimplb.membership.jgroups;
  * @param loadBalancerWaitsMillis for a heartbeat; twice as long at 100 members
  * @param backendWaitsMillis for a heartbeat; five times as long at 100, as all further times. No client depends on it, and backends that
  *     give up on their load balancers cause many handshakes
- * @param heartbeatMillis between two heartbeats of a member with version 1 of the protocol, which sends them unasked
- * @param timeoutMillis silence after which such a member is suspected, and after which a connection with an unanswered ping is closed
+ * @param heartbeatMillis a connection to a member outside the view gets a ping after one and a half times this much silence
+ * @param timeoutMillis silence after which a connection with an unanswered ping is closed
  * @param minReportMillis shortest time between two reports to other partitions
  * @param maxReportMillis JGroups chooses the time between them at random, from half of this to one and a half of it
  */

@@ -131,7 +131,7 @@ final class FailureDetector extends FailureDetection {
         List<Address> watched = HeartbeatPartners.watched(local_addr, everybody, suspects::contains);
         silences.findQuiet(watched, quietMillis, System.nanoTime()).forEach((member, unansweredMillis) -> {
             down_prot.down(heartbeat(member));
-            if (unansweredMillis >= patienceMillis(quietMillis.applyAsLong(member) == 0)) {
+            if (unansweredMillis >= patienceMillis()) {
                 silent.add(member);
             }
         });
@@ -140,10 +140,7 @@ final class FailureDetector extends FailureDetection {
         }
     }
 
-    private long patienceMillis(boolean olderVersion) {
-        if (olderVersion) {
-            return intervals.timeoutMillis();
-        }
+    private long patienceMillis() {
         return MemberAddress.isLoadBalancer(local_addr)
                 ? intervals.loadBalancerWaitsMillis()
                 : intervals.backendWaitsMillis();

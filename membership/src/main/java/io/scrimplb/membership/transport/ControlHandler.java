@@ -149,8 +149,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         });
     }
 
-    private void opened(ControlMessage.Self other, int version, Grant grant, @Nullable InetAddress remote) {
-        connection.liveness().version(version);
+    private void opened(ControlMessage.Self other, Grant grant, @Nullable InetAddress remote) {
         VerifiedMember proved = proof;
         connection.opened(
                 RemoteMember.of(other, grant, proved == null ? CredentialRef.NONE : proved.credential(), remote));
@@ -178,7 +177,7 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
                 .ifPresent(monitor -> monitor.lockedOut.accepted(hello.self().name(), remoteText()));
         ControlMessage.Welcome welcome = policy.welcome(hello.versions(), handshakes.certificateFor(proof));
         writer.send(channel, welcome);
-        opened(hello.self(), welcome.version(), decision.grant(), connection.remote());
+        opened(hello.self(), decision.grant(), connection.remote());
     }
 
     private void lockOut(ControlMessage.Self other, boolean expired) {
@@ -216,7 +215,6 @@ final class ControlHandler extends ChannelInboundHandlerAdapter {
         boolean limited = decision.grant().role().isPresent();
         opened(
                 welcome.self(),
-                welcome.version(),
                 decision.grant(),
                 limited && isOfThisHost(connection.remote())
                         ? connection.knownSource(welcome.self().id())

@@ -137,9 +137,6 @@ final class LinkMonitor {
         if (connection == null) {
             return MemberNetwork.SWEEP_MILLIS;
         }
-        if (connection.liveness().needsSteadyHeartbeats()) {
-            return 0;
-        }
         return own == Role.LOAD_BALANCER && MemberAddress.isLoadBalancer(member)
                 ? QUIET_LOAD_BALANCERS_MILLIS
                 : QUIET_BACKEND_MILLIS;
@@ -147,7 +144,7 @@ final class LinkMonitor {
 
     /** Silence after which a connection gets a ping. A member of the view is asked for a heartbeat one check earlier. */
     private long pingAfterNanos(MemberConnection connection) {
-        return connection.liveness().needsSteadyHeartbeats() || !connections.isViewed(connection.peer())
+        return !connections.isViewed(connection.peer())
                 ? quietNanos
                 : TimeUnit.MILLISECONDS.toNanos(quietMillis(connection.peer().id()) + MemberNetwork.SWEEP_MILLIS);
     }

@@ -7,21 +7,10 @@ package io.scrimplb.membership.transport;
 final class Liveness {
     private long readNanos = System.nanoTime();
     private long partialFrameNanos;
-    private boolean needsSteadyHeartbeats;
     private boolean waiting;
     private long sentNanos;
     private long waitedNanos;
     private long answeredNanos;
-
-    /** Sets the version of the protocol that both sides use, before the connection opens. */
-    void version(int common) {
-        needsSteadyHeartbeats = common < ProtocolVersions.HEARTBEATS_ON_REQUEST;
-    }
-
-    /** Whether the other side expects heartbeats without asking for them. */
-    boolean needsSteadyHeartbeats() {
-        return needsSteadyHeartbeats;
-    }
 
     /** When something was last read. */
     long readNanos() {

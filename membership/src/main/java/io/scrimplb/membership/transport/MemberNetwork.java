@@ -108,7 +108,7 @@ public final class MemberNetwork implements AutoCloseable {
     }
 
     /**
-     * How long a member may be silent before it is asked for a heartbeat, ms; 0 if it runs an older version, which needs one at every sweep. On the event loop.
+     * How long a member may be silent before it is asked for a heartbeat, ms. On the event loop.
      */
     public long quietMillis(Address member) {
         return member instanceof org.jgroups.util.UUID id

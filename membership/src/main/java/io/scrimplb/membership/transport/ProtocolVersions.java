@@ -11,11 +11,8 @@ import org.jgroups.Version;
  * @param stream version of JGroups; patch releases can read each other's messages
  */
 public record ProtocolVersions(int least, int greatest, String stream) {
-    /** From this version on, a member asks for the heartbeats that it needs. Before, it expects them twice a second. */
-    static final int HEARTBEATS_ON_REQUEST = 2;
-
     /** Of this program. */
-    public static final ProtocolVersions OWN = new ProtocolVersions(1, 2, Version.printVersion());
+    public static final ProtocolVersions OWN = new ProtocolVersions(2, 2, Version.printVersion());
 
     boolean compatibleWith(ProtocolVersions other) {
         return least <= other.greatest

@@ -110,7 +110,6 @@ record GrantExtension(Kind kind, Grant grant, String credential) {
             ArrayNode ports = json.putArray("ports");
             grant.claims().ports().forEach(range -> ports.add(range.toString()));
             if (!grant.claims().addresses().isEmpty()) {
-                // Only if needed: older members refuse certificates with fields that they do not know.
                 ArrayNode addresses = json.putArray("addresses");
                 grant.claims().addresses().forEach(range -> addresses.add(range.toString()));
             }

@@ -12,11 +12,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts the options of an application to JSON and back. Options that are not set are omitted. Older members ignore
- * those that they do not know.
+ * Converts the options of an application to JSON and back. Options that are not set are omitted. Unknown options are ignored.
  *
- * <p>Long texts are split into strings of {@link WireLimits#STRING_CHARS}, because older members refuse a message with a
- * longer string. The settings are text too, and not an object, because older members limit the depth of a message.
+ * <p>Long texts are split into strings of {@link WireLimits#STRING_CHARS}, so that the parser can apply that small limit to every string
+ * of a message. Load balancers also save announcements in this form, so a change must keep their state directories readable.
  */
 final class OptionsJson {
     private static final String BACKEND_TLS = "backend-tls";

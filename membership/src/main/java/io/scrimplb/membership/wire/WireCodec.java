@@ -231,10 +231,7 @@ public final class WireCodec {
         return DecodedMessage.of(WireMessage.Report.of(lines));
     }
 
-    /**
-     * Splits text into strings. Older members refuse a message with a longer string before they see that they do not
-     * know its type.
-     */
+    /** Splits text into strings that are within {@link WireLimits#STRING_CHARS}, which the parser applies to every string. */
     private static void split(String content, ArrayNode to) {
         for (int from = 0; from < content.length(); ) {
             int end = Math.min(content.length(), from + WireLimits.STRING_CHARS);

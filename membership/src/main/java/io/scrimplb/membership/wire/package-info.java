@@ -14,9 +14,8 @@
  * {"v":1,"type":"progress","number":3,"in-flight":{"blog":3}}
  * }</pre>
  *
- * <p>Unknown fields, types and versions are ignored, so that old and new members can share a cluster. The version is
- * still 1, because {@code claims} and the types after {@code knowledge} are additions that older members ignore. A
- * message without {@code claims} is about a member without limits.
+ * <p>Unknown fields, types and versions are ignored, so that a later version can add some. A message
+ * without {@code claims} is about a member without limits.
  *
  * <p>Nothing that arrives is trusted. Size, depth, counts, syntax and ranges are checked here and nowhere else. This
  * package has no I/O and no state.

@@ -4,12 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.scrimplb.membership.Role;
-import io.scrimplb.membership.transport.ProtocolVersions;
 import io.scrimplb.testing.Part;
 import java.util.Arrays;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.jgroups.Address;
 import org.jgroups.Message;
 import org.jgroups.conf.ClassConfigurator;
@@ -39,25 +37,6 @@ class ScaleTest extends ClusterTest {
         await().atMost(LIMIT).until(() -> listener.heartbeats.contains(address(lb)));
 
         assertThat(listener.heartbeats).containsExactly(address(lb));
-    }
-
-    /** An older member expects a heartbeat twice a second, and suspects its partner otherwise. */
-    @Test
-    void onlyAMemberWithTheFirstVersionOfTheProtocolGetsHeartbeatsAllTheTime() throws Exception {
-        Node lb = loadBalancer("lb");
-        Node present = backend("present");
-        Node older = start(
-                spec(Role.BACKEND, "older"), null, new ProtocolVersions(1, 1, ProtocolVersions.OWN.stream()), seeds);
-        awaitMembers(3, lb, present, older);
-        Listener atPresent = new Listener();
-        Listener atOlder = new Listener();
-        stack(present).insertProtocol(atPresent, ProtocolStack.Position.BELOW, FailureDetector.class);
-        stack(older).insertProtocol(atOlder, ProtocolStack.Position.BELOW, FailureDetector.class);
-
-        // Each heartbeat is answered, so there are two for each half second.
-        await().atMost(LIMIT).until(() -> atOlder.count.get() >= 24);
-
-        assertThat(atPresent.count.get()).isLessThan(atOlder.count.get() / 2);
     }
 
     @Test
@@ -139,7 +118,6 @@ class ScaleTest extends ClusterTest {
 
     private static final class Listener extends Protocol {
         private static final short HEARTBEAT = ClassConfigurator.getProtocolId(FD_ALL3.class);
-        private final AtomicInteger count = new AtomicInteger();
         private final Set<Address> heartbeats = ConcurrentHashMap.newKeySet();
 
         @Override
@@ -157,7 +135,6 @@ class ScaleTest extends ClusterTest {
         private void note(Message message) {
             if (message.getHeader(HEARTBEAT) != null) {
                 heartbeats.add(message.getSrc());
-                count.incrementAndGet();
             }
         }
     }

@@ -34,15 +34,6 @@ class SilenceTrackerTest {
     }
 
     @Test
-    void memberWithoutAQuietTimeIsAskedAlways() {
-        quietMillis = 0;
-        look(1, "a");
-        silences.received("a");
-
-        assertThat(look(1, "a")).isEqualTo(Map.of("a", 0L));
-    }
-
-    @Test
     void silenceBeforeTheFirstQuestionDoesNotCountWhenTheQuietTimeShrinks() {
         look(6, "a");
         quietMillis = 500;

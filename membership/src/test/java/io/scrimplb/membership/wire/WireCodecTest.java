@@ -106,9 +106,8 @@ class WireCodecTest {
                 .isEqualTo(new DecodedMessage.Understood(message, 0, List.of()));
     }
 
-    /** Older members refuse a message with a longer string. */
     @Test
-    void longTextsAreSplitIntoStringsThatOlderMembersAccept() {
+    void longTextsAreSplitIntoStringsWithinTheLimit() {
         String ca = "x".repeat(WireLimits.CA_CHARS);
         String settings = "x".repeat(WireLimits.SETTINGS_CHARS);
         byte[] bytes = codec.encode(new WireMessage.Announce(new Announcement(
@@ -318,7 +317,7 @@ class WireCodecTest {
     }
 
     @Test
-    void messageWithClaimsIsReadableForOlderMembers() {
+    void claimsAreWrittenInTheFormThatStateDirectoriesHave() {
         byte[] bytes = codec.encode(new WireMessage.RelayedAnnouncement(
                 ID,
                 Announcement.NONE,

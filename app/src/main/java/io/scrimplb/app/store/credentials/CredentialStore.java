@@ -110,8 +110,7 @@ public final class CredentialStore implements Feature {
     }
 
     private void answer(Member from, String digest) {
-        // Version 0.1.0 ends its answer with an empty text.
-        if (digest.equals(answered()) || digest.isEmpty()) {
+        if (digest.equals(answered())) {
             unanswered.remove(from.id());
             return;
         }

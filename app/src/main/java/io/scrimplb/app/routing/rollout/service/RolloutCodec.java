@@ -100,33 +100,30 @@ final class RolloutCodec {
         }
     }
 
-    /** Older files have one timestamp for the whole state, and their roll-backs are among the marks. */
     private static RolloutState state(JsonNode line) {
-        long decidedAt = count(line.path("decided-at"));
-        SortedMap<ApplicationVersion, Mark> marks = new TreeMap<>();
-        SortedMap<ApplicationVersion, Mark> rollBacks = new TreeMap<>();
-        for (JsonNode json : line.path("marks")) {
-            Mark mark = mark(json, decidedAt);
-            (mark.kind() == Mark.Kind.ROLLED_BACK ? rollBacks : marks).put(version(json, "version"), mark);
-        }
-        line.path("roll-backs").forEach(json -> rollBacks.put(version(json, "version"), mark(json, decidedAt)));
         return new RolloutState(
-                decidedAt,
+                count(line.path("decided-at")),
                 new RolloutState.Choice(
-                        version(line, "current"), line.path("chosen-at").asLong(decidedAt), count(line.path("since"))),
+                        version(line, "current"), line.path("chosen-at").asLong(), count(line.path("since"))),
                 new RolloutState.Step(
                         version(line, "canary"),
                         Math.max(0, line.path("step").asInt()),
-                        line.path("step-at").asLong(decidedAt)),
-                marks,
-                rollBacks);
+                        line.path("step-at").asLong()),
+                marks(line.path("marks")),
+                marks(line.path("roll-backs")));
     }
 
-    private static Mark mark(JsonNode json, long decidedAt) {
+    private static SortedMap<ApplicationVersion, Mark> marks(JsonNode list) {
+        SortedMap<ApplicationVersion, Mark> marks = new TreeMap<>();
+        list.forEach(json -> marks.put(version(json, "version"), mark(json)));
+        return marks;
+    }
+
+    private static Mark mark(JsonNode json) {
         return new Mark(
                 Mark.Kind.valueOf(json.path("kind").asText()),
                 json.path("why").asText(),
-                json.path("at").asLong(decidedAt),
+                json.path("at").asLong(),
                 json.path("automatic").asBoolean());
     }
 

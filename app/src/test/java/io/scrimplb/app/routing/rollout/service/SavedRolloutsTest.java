@@ -51,19 +51,6 @@ class SavedRolloutsTest {
     }
 
     @Test
-    void aFileWithOneTimestampForAllKeepsItsRollBacks() {
-        RolloutState state = new RolloutCodec()
-                .read("{\"v\":1,\"application\":\"catalog\",\"decided-at\":7,\"automatic-steps\":0,\"since\":1,"
-                        + "\"current\":\"1.0.1\",\"canary\":\"\",\"step\":0,"
-                        + "\"marks\":[{\"version\":\"1.0.2\",\"kind\":\"ROLLED_BACK\",\"why\":\"it failed\"}]}")
-                .get(0)
-                .state();
-
-        assertThat(state.rollBacks()).containsExactly(Map.entry(NEW, new Mark(Mark.Kind.ROLLED_BACK, "it failed", 7)));
-        assertThat(state.choice()).isEqualTo(new RolloutState.Choice(ApplicationVersion.of("1.0.1"), 7, 1));
-    }
-
-    @Test
     void linesThatAreNotUnderstoodAreSkipped() {
         String good = new RolloutCodec().write(MESSAGE);
 
