@@ -26,6 +26,7 @@ final class ProxyArchitectureTest {
             "compress",
             "upstream",
             "routing",
+            "workaround",
             "exchange",
             "h1",
             "h2",

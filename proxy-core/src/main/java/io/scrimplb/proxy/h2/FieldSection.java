@@ -1,5 +1,6 @@
 package io.scrimplb.proxy.h2;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.netty.handler.codec.http2.DefaultHttp2HeadersDecoder;
@@ -79,6 +80,12 @@ public final class FieldSection extends OpaqueHeaders {
             }
         }
         return -1;
+    }
+
+    /** Value of the first field with a name, which is in lower case; empty if there is none. */
+    String firstValue(String name) {
+        int field = indexOf(name.getBytes(US_ASCII));
+        return field < 0 ? "" : new String(bytes, valueStart[field], valueEnd[field] - valueStart[field], ISO_8859_1);
     }
 
     /** Whether fields were dropped because a limit was reached. */

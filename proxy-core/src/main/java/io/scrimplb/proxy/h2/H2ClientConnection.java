@@ -17,6 +17,8 @@ import io.scrimplb.proxy.transport.HeldInput;
 import io.scrimplb.proxy.transport.LingeringClose;
 import io.scrimplb.proxy.transport.SendBuffer;
 import io.scrimplb.proxy.transport.TightAllocator;
+import io.scrimplb.proxy.workaround.GitPushDetector;
+import io.scrimplb.proxy.workaround.GoAwayTiming;
 import java.net.InetAddress;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -250,7 +252,7 @@ public final class H2ClientConnection extends H2Connection<H2ClientStream> imple
                 && h2().loop().memory().isThrottled(client)) {
             // No abuse, because our SETTINGS allow the stream.
             codec().reset(stream, Http2Error.REFUSED_STREAM);
-        } else if (streamId == 1 && secure() && GitPushDetector.needsHttp1(fields)) {
+        } else if (streamId == 1 && secure() && GitPushDetector.needsHttp1(fields::firstValue)) {
             codec().reset(stream, Http2Error.HTTP_1_1_REQUIRED);
         } else {
             h2().loop().memory().charge(Footprint.STREAM);

@@ -2,6 +2,7 @@ package io.scrimplb.proxy.h2;
 
 import io.netty.handler.codec.http2.Http2Settings;
 import io.scrimplb.proxy.spec.LimitSpec;
+import io.scrimplb.proxy.workaround.ClientDistance;
 
 /** Limits of a client's connection and the SETTINGS that announce them. See {@link AbuseGuard} for limits on useless frames. HTTP/3 has the public ones too. */
 public final class H2Limits {

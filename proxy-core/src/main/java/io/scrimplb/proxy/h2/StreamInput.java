@@ -8,6 +8,7 @@ import io.scrimplb.proxy.exchange.Exchange;
 import io.scrimplb.proxy.http.HeaderLines;
 import io.scrimplb.proxy.http.MalformedBodyException;
 import io.scrimplb.proxy.http.TrailerFields;
+import io.scrimplb.proxy.workaround.ClientDistance;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,8 @@
-package io.scrimplb.proxy.h2;
+package io.scrimplb.proxy.workaround;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.scrimplb.proxy.h2.H2Limits;
 import org.junit.jupiter.api.Test;
 
 final class ClientDistanceTest {

@@ -1,4 +1,4 @@
-package io.scrimplb.proxy.h2;
+package io.scrimplb.proxy.workaround;
 
 import io.scrimplb.proxy.http.RequestHead;
 import io.scrimplb.proxy.routing.ProxyContext;
@@ -11,6 +11,8 @@ import io.scrimplb.proxy.routing.ProxyContext;
  * response. It is sent alone if the client is quiet, or if no such response comes in time.
  *
  * <p>Other clients of HTTP/2 get it at once. Some, such as that of Java 17, fail every request that a GOAWAY overtakes.
+ *
+ * <p>Remove the special timing for browsers when all supported versions of Chromium retry such a request on a new connection.
  */
 public final class GoAwayTiming {
     private boolean identified;
@@ -19,7 +21,7 @@ public final class GoAwayTiming {
     private long sinceNanos;
 
     /** Tells by the first request whether the client is a browser. Without this call it counts as one. */
-    void identify(RequestHead head) {
+    public void identify(RequestHead head) {
         if (!identified) {
             identified = true;
             browser = head.values("user-agent").stream().anyMatch(agent -> agent.startsWith("Mozilla/"));

@@ -1,4 +1,4 @@
-package io.scrimplb.proxy.h2;
+package io.scrimplb.proxy.workaround;
 
 /**
  * Tells whether an upload comes from so far away that it needs a larger window than the first.
@@ -6,9 +6,11 @@ package io.scrimplb.proxy.h2;
  * <p>libcurl 7.88, which Debian 12 has, may send data twice if a write fills its socket. That happens with a large window on a short
  * line, where send buffers stay small.
  *
+ * <p>Remove this class when the long-term support of Debian 12 has ended, or when Debian 12 has a libcurl without this bug.
+ *
  * <p>Times are {@link System#nanoTime()}. Not thread-safe.
  */
-final class ClientDistance {
+public final class ClientDistance {
     /** With a shorter round trip, the first window allows more than 250 Mbit/s, and measurements show mostly scheduling. */
     private static final long NEAR_NANOS = 2_000_000;
 
@@ -36,7 +38,7 @@ final class ClientDistance {
      * @param windowBytes what the client may send after this data
      * @param roundTripNanos of the connection; 0 if it is not known
      */
-    void received(int bytes, int windowBytes, long roundTripNanos, long nowNanos) {
+    public void received(int bytes, int windowBytes, long roundTripNanos, long nowNanos) {
         roundBytes += bytes;
         if (roundBytes <= creditBytes) {
             return;
@@ -52,7 +54,8 @@ final class ClientDistance {
         creditBytes = windowBytes;
     }
 
-    boolean isFar() {
+    /** Whether the upload should get a larger window. */
+    public boolean isFar() {
         return far;
     }
 }

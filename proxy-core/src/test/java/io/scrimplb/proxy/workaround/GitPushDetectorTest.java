@@ -1,7 +1,8 @@
-package io.scrimplb.proxy.h2;
+package io.scrimplb.proxy.workaround;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -15,9 +16,10 @@ class GitPushDetectorTest {
         "git/2.47.3,                 git-receive-pack, accept,          false"
     })
     void onlyADirectPushOfDebiansGitHasToUseHttp1(String agent, String service, String header, boolean expected) {
-        FieldSection request =
-                Sections.of(":path: /a.git/info/refs?service=" + service, "user-agent: " + agent, header + ": x");
+        Map<String, String> fields =
+                Map.of(":path", "/a.git/info/refs?service=" + service, "user-agent", agent, header, "x");
 
-        assertThat(GitPushDetector.needsHttp1(request)).isEqualTo(expected);
+        assertThat(GitPushDetector.needsHttp1(name -> fields.getOrDefault(name, "")))
+                .isEqualTo(expected);
     }
 }
